@@ -13,7 +13,7 @@ LESS_GC = GOGC=400
 RELEASE := $(shell cat packaging/VERSION)
 # A build between releases is named by its commit: as a semantic version, v1.0.0-5-gabc would be older than v1.0.0.
 VERSION ?= $(shell git describe --tags --exact-match --dirty 2>/dev/null || git describe --always --abbrev=8 --dirty --exclude '*' 2>/dev/null || echo dev)
-CLI     := github.com/cassandra-security-manager/csm/shared/cli
+CLI     := github.com/cassandra-security-manager/csm/shared/term
 LDFLAGS  = -s -w -X $(CLI).Version=$(VERSION)
 # One set of flags for programs and tests, so that nothing is compiled twice.
 export CGO_ENABLED := 0
@@ -123,7 +123,7 @@ IN_PROCESS = ./agent/... ./controller/... ./shared/... ./protocol/... ./packagin
 CORE = $(addprefix ./agent/,cassandra/... connection guard join links node/... probe relaunch restart selfcheck setup state supervisor survey yamledit) \
 	$(addprefix ./controller/fleet/,. agentapi move protection ring rollout rotation/phases) \
 	$(addprefix ./controller/,pki/authority pki/issuance pki/revocation platform/consensus/wal platform/state access/rbac) \
-	$(addprefix ./shared/,pki/algorithm host/atomicfile pki/certificate pki/identity pki/keystore cassandra/tlschange pki/validation) \
+	$(addprefix ./shared/,pki/algorithm host/atomicfile pki/certificate pki/identity pki/keystore cassandra/nodeconfig pki/validation) \
 	./shared/cassandra/cql ./shared/cassandra/jmx ./shared/cassandra/probe ./shared/cassandra/topology ./test/checks/documents
 TESTED = $(GO) list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}'
 QUICK  = $$($(TESTED) $(CORE))

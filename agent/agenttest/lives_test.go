@@ -10,7 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
@@ -89,7 +89,7 @@ func TestANodeWhoseStateFolderIsLostRejoinsAndIsRenewed(t *testing.T) {
 		return s.State == "proven" && s.Proven == s.Leaf && s.Installed == s.Generation &&
 			s.Leaf != certificate.Hex(certificate.Fingerprint(before.Raw))
 	})
-	if v := a.view(); v.Incarnation != 2 || v.State != record.Active {
+	if v := a.view(); v.Incarnation != 2 || v.State != fleetdb.Active {
 		t.Errorf("incarnation %d, %s", v.Incarnation, v.State)
 	}
 	for _, h := range []*host{a, b} {

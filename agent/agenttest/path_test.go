@@ -9,8 +9,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/install"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -219,7 +219,7 @@ func TestAUsedTokenLetsNobodyElseIn(t *testing.T) {
 		t.Errorf("a used token: %v", err)
 	}
 	w.await("an alarm", func() bool { al, err := w.fleet.Alarms(t.Context(), 10); must(t, err); return len(al) > 0 })
-	if a.view().State != record.Active {
+	if a.view().State != fleetdb.Active {
 		t.Error("the real agent lost its identity")
 	}
 }

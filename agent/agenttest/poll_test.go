@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
@@ -46,7 +46,7 @@ func TestANodeWithoutAWayToReloadIsGivenTheTimeOfCassandrasOwnLook(t *testing.T)
 	before := h.store().Leaf
 	claim := h.renewal()
 	v := h.view()
-	if left := claim.Expires.Sub(claim.Opened); left < move.ClaimTTL+2*install.PollBound {
+	if left := claim.Expires.Sub(claim.Opened); left < storeupdate.ClaimTTL+2*install.PollBound {
 		t.Errorf("the claim lives for %s", left)
 	}
 	if v.Instance.Reload.Way != "poll" ||
@@ -58,7 +58,7 @@ func TestANodeWithoutAWayToReloadIsGivenTheTimeOfCassandrasOwnLook(t *testing.T)
 		t.Errorf("csm-agent status says %+v", s.Stores[0].Next)
 	}
 
-	w.leap(move.ClaimTTL + time.Minute) // a claim of any other node has lapsed
+	w.leap(storeupdate.ClaimTTL + time.Minute) // a claim of any other node has lapsed
 	if v := h.view(); v.Claim == nil || v.Claim.Claim != claim.Claim {
 		t.Fatalf("the claim is %+v", v.Claim)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
@@ -191,8 +191,8 @@ func TestTheLeafOfAnotherCAIsTakenOverWhenItIsAsked(t *testing.T) {
 func (w *world) takeOver(h *host) {
 	w.t.Helper()
 	w.inApply(func(a *state.Apply) error {
-		_, err := move.RaiseStore(a,
-			move.Request{Node: cluster + "/nodes/" + h.name, Store: "node", Move: agentv1.MoveKind_MOVE_KIND_RENEW,
+		_, err := storeupdate.RaiseStore(a,
+			storeupdate.Request{Node: cluster + "/nodes/" + h.name, Store: "node", Move: agentv1.MoveKind_MOVE_KIND_RENEW,
 				TakeOver: true, Reason: "take-over"})
 		return err
 	})

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
@@ -208,7 +208,7 @@ func TestACopiedDiskStopsBothAndIsPutRight(t *testing.T) {
 	b := newHost(w, "n2", keystore.PKCS12)
 	must(t, os.CopyFS(b.conf.StateDir, os.DirFS(a.conf.StateDir)))
 	b.start()
-	w.await("the controllers notice", func() bool { return a.view().State == record.Suspended })
+	w.await("the controllers notice", func() bool { return a.view().State == fleetdb.Suspended })
 	w.await("both know", func() bool {
 		return a.status().Suspended != "" && b.status().Copied && b.status().Node == a.status().Node
 	})
@@ -238,8 +238,8 @@ func TestACopiedDiskStopsBothAndIsPutRight(t *testing.T) {
 	must(t, w.fleet.Resume(t.Context(), a.view().Name, "the copy is sealed", ann))
 	a.await("the original works again", func(s registry.Store) bool { return s.Installed >= generation })
 	b.start()
-	w.await("the copy is a node of its own", func() bool { return b.view().Incarnation == 1 && b.view().State == record.Active })
-	if a.view().State != record.Active || a.view().Incarnation != 1 {
+	w.await("the copy is a node of its own", func() bool { return b.view().Incarnation == 1 && b.view().State == fleetdb.Active })
+	if a.view().State != fleetdb.Active || a.view().Incarnation != 1 {
 		t.Errorf("the original is %s, incarnation %d", a.view().State, a.view().Incarnation)
 	}
 }

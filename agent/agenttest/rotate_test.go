@@ -12,7 +12,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -27,9 +27,9 @@ type rotator struct {
 	next  func(a *state.Apply) error
 }
 
-func (r *rotator) MayMove(*state.Apply, move.Moving) (bool, error) { return false, nil }
-func (r *rotator) Moved(*state.Apply, move.Moving) error           { return nil }
-func (r *rotator) MayRaise(*state.Apply, string, string) error     { return nil }
+func (r *rotator) MayMove(*state.Apply, storeupdate.Moving) (bool, error) { return false, nil }
+func (r *rotator) Moved(*state.Apply, storeupdate.Moving) error           { return nil }
+func (r *rotator) MayRaise(*state.Apply, string, string) error            { return nil }
 func (r *rotator) TrustToProve(*state.Apply, string, string) ([]string, error) {
 	return r.trust, nil
 }
@@ -53,16 +53,16 @@ func (w *world) inApply(do func(a *state.Apply) error) {
 func (w *world) raise(h *host, moveKind agentv1.MoveKind, authority string) {
 	w.t.Helper()
 	w.inApply(func(a *state.Apply) error {
-		_, err := move.RaiseStore(a,
-			move.Request{Node: cluster + "/nodes/" + h.name, Store: "node", Move: moveKind, Authority: authority, Reason: "test"})
+		_, err := storeupdate.RaiseStore(a,
+			storeupdate.Request{Node: cluster + "/nodes/" + h.name, Store: "node", Move: moveKind, Authority: authority, Reason: "test"})
 		return err
 	})
 }
 
-func (h *host) proven() (p move.Proven) {
+func (h *host) proven() (p storeupdate.Proven) {
 	h.t.Helper()
 	must(h.t, h.w.log.Store.View(h.t.Context(), func(ctx context.Context, q state.Querier) (err error) {
-		p, err = move.ProvenOf(ctx, q, cluster+"/nodes/"+h.name, "node")
+		p, err = storeupdate.ProvenOf(ctx, q, cluster+"/nodes/"+h.name, "node")
 		return err
 	}))
 	return p

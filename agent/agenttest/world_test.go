@@ -31,7 +31,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -124,7 +124,7 @@ func newWorld(t *testing.T) *world {
 	ctx := t.Context()
 	above := &rotator{}
 	w := &world{t: t, above: above,
-		log: statetest.New(t, fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
+		log: statetest.New(t, fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, storeupdate.Guard),
 			registry.Module(above), joining.Module(), above.module())...)}
 	// The controller's clock is a fake one; it is made to follow the real one, which the agent has.
 	w.log.Clock.Advance(time.Since(statetest.Start))

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // maxOwnAttempts bounds the attempts whose entries never came, as on a node without an audit log.
@@ -78,13 +78,13 @@ func protectionTriedBy(e entry) string {
 	switch e.kind {
 	case "LOGIN_ERROR":
 		m := loginName.FindStringSubmatch(e.operation)
-		if m == nil || m[1] == tlschange.DefaultRole {
-			return tlschange.NoDefaultPassword
+		if m == nil || m[1] == nodeconfig.DefaultRole {
+			return nodeconfig.NoDefaultPassword
 		}
 		return loginOf(m[1])
 	case "UNAUTHORIZED_ATTEMPT":
 		if m := missingPermission.FindStringSubmatch(e.operation); m != nil && m[2] == "table system_auth.roles" {
-			return tlschange.PermissionsChecked
+			return nodeconfig.PermissionsChecked
 		}
 	}
 	return ""

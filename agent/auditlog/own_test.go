@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 func TestAnOwnAttemptExcusesOnlyItsOwnEntry(t *testing.T) {
 	var own OwnAttempts
 	now := time.Unix(100, 0)
-	own.Begin(tlschange.NoDefaultPassword, netip.MustParseAddr("10.0.0.1"), func() time.Time { return now })()
+	own.Begin(nodeconfig.NoDefaultPassword, netip.MustParseAddr("10.0.0.1"), func() time.Time { return now })()
 
 	for _, test := range []struct {
 		name, role, client string

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // Cassandra deletes the oldest audit files above max_log_size. It counts each by its length, which starts at auditFileSize however
@@ -27,7 +27,7 @@ func (r *reader) auditRetention(section *snakeyaml.Mapping) {
 
 	usualSize := strconv.FormatInt(defaultMaxLogSize, 10)
 	cycle, size := section.Text("roll_cycle", "HOURLY"), section.Text("max_log_size", usualSize)
-	a.OtherRetention = isArchived || cycle != tlschange.DailyAuditFiles.To || size != usualSize
+	a.OtherRetention = isArchived || cycle != nodeconfig.DailyAuditFiles.To || size != usualSize
 
 	message := "archive_command decides how long Cassandra's audit files are kept"
 	if !isArchived {

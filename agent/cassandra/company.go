@@ -3,14 +3,14 @@ package cassandra
 import (
 	"crypto/x509"
 
-	"github.com/cassandra-security-manager/csm/agent/company"
+	"github.com/cassandra-security-manager/csm/agent/externalca"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/shared/pki/servedchain"
 )
 
 // UseCompany sets Store.Company of the store that serves only CQL. No other store may hold a certificate of another CA.
-func (i *Instance) UseCompany(f company.File) {
+func (i *Instance) UseCompany(f externalca.File) {
 	for _, s := range i.Stores {
 		onlyCQL := len(s.Ports) == 1 && s.Ports[0].Kind == agentv1.PortKind_PORT_KIND_CQL
 		if onlyCQL && s.Company != f {

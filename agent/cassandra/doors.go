@@ -8,22 +8,22 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/podconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // EnvFile returns the path of cassandra-env.sh.
 func (i *Instance) EnvFile() string {
-	return filepath.Join(filepath.Dir(i.ConfigPath), tlschange.EnvFile)
+	return filepath.Join(filepath.Dir(i.ConfigPath), nodeconfig.EnvFile)
 }
 
 // Launch describes the options of the JVM.
 type Launch struct {
 	// File and Running are CSM's lines in cassandra-env.sh now, and when Cassandra started. The JMX record counts as a line.
-	File, Running tlschange.JVM
+	File, Running nodeconfig.JVM
 	// Lines are those that the script really has.
-	Lines tlschange.JVM
+	Lines nodeconfig.JVM
 	// NeedsJMXLine is true if JMX may be open without CSM's line. HasJMXRecord is true if the file of JMXRecordSuffix exists.
 	NeedsJMXLine, HasJMXRecord bool
 	// NoScript says why a line in cassandra-env.sh would have no effect, and NoHybrid why the hybrid group cannot be turned on.
@@ -38,9 +38,9 @@ type Launch struct {
 
 func (r *reader) launch() {
 	script, err := readBounded(r.inst.EnvFile())
-	l := Launch{File: tlschange.JVMOfScript(string(script)), Running: tlschange.JVMOfArgs(r.args)}
+	l := Launch{File: nodeconfig.JVMOfScript(string(script)), Running: nodeconfig.JVMOfArgs(r.args)}
 	l.Lines = l.File
-	r.judgeOwnJMX(&l, tlschange.JVM{}.Script(string(script)))
+	r.judgeOwnJMX(&l, nodeconfig.JVM{}.Script(string(script)))
 
 	hasOption := func(prefix string) bool {
 		return slices.ContainsFunc(r.args, func(arg string) bool { return strings.HasPrefix(arg, prefix) })
@@ -132,19 +132,19 @@ func (i *Instance) WhyNotLocal() string {
 }
 
 // PeerTrust returns how far cassandra.yaml has moved the internode port to the peer CA.
-func (i *Instance) PeerTrust() tlschange.PeerTrust {
-	keys, _ := tlschange.SplitPeerFile(i.Internode.keystore)
-	trust, _ := tlschange.SplitPeerFile(i.Internode.truststore)
+func (i *Instance) PeerTrust() nodeconfig.PeerTrust {
+	keys, _ := nodeconfig.SplitPeerFile(i.Internode.keystore)
+	trust, _ := nodeconfig.SplitPeerFile(i.Internode.truststore)
 	if keys != trust || !i.Internode.files() {
-		return tlschange.NoPeerCA
+		return nodeconfig.NoPeerCA
 	}
 	return keys
 }
 
 // OrdinaryFiles returns the stores that the internode section names without the peer CA.
 func (i *Instance) OrdinaryFiles() (keystore, truststore string) {
-	_, keystore = tlschange.SplitPeerFile(i.Internode.keystore)
-	_, truststore = tlschange.SplitPeerFile(i.Internode.truststore)
+	_, keystore = nodeconfig.SplitPeerFile(i.Internode.keystore)
+	_, truststore = nodeconfig.SplitPeerFile(i.Internode.truststore)
 	return keystore, truststore
 }
 
@@ -152,10 +152,10 @@ func (i *Instance) OrdinaryFiles() (keystore, truststore string) {
 func (i *Instance) HasOutboundKeystore() bool { return i.Internode.namesOutbound }
 
 // PeerTrust returns NoPeerCA for an ordinary store.
-func (s *Store) PeerTrust() tlschange.PeerTrust { return tlschange.PeerTrustOfStore(s.Name) }
+func (s *Store) PeerTrust() nodeconfig.PeerTrust { return nodeconfig.PeerTrustOfStore(s.Name) }
 
 func servesClients(store string) bool {
-	return store != StoreInternode && tlschange.PeerTrustOfStore(store) == tlschange.NoPeerCA
+	return store != StoreInternode && nodeconfig.PeerTrustOfStore(store) == nodeconfig.NoPeerCA
 }
 
 // peerStores gives the internode port its own store. That of the CQL port keeps its name, and so its history.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 func TestGuardrailsAndAuditRetentionAreStated(t *testing.T) {
@@ -16,7 +16,7 @@ func TestGuardrailsAndAuditRetentionAreStated(t *testing.T) {
 		"page_size_fail_threshold: 20\ngroup_by_enabled: no":                                                      ": group_by_enabled: false, page_size_fail_threshold: 20",
 		"read_consistency_levels_disallowed: [ALL, TWO]":                                                          "_disallowed: [ALL, TWO]",
 		"audit_logging_options: {enabled: true}":                                                                  "about 8 days",
-		"audit_logging_options: {roll_cycle: DAILY}":                                                              tlschange.DailyRetention,
+		"audit_logging_options: {roll_cycle: DAILY}":                                                              nodeconfig.DailyRetention,
 		"audit_logging_options: {max_log_size: 1073741824}":                                                       "about 12 hours",
 		"audit_logging_options: {roll_cycle: WEEKLY}":                                                             "is unknown",
 		"audit_logging_options: {archive_command: /bin/keep}":                                                     "archive_command decides",

@@ -10,11 +10,11 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/agent/company"
+	"github.com/cassandra-security-manager/csm/agent/externalca"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/procfs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
@@ -95,12 +95,12 @@ type Instance struct {
 	// Authenticator and InternodeAuthenticator are the classes that authenticate CQL clients and peers, without their
 	// package.
 	Authenticator, InternodeAuthenticator string
-	// options has the values of tlschange.Options.
-	options tlschange.Settings
+	// options has the values of nodeconfig.Options.
+	options nodeconfig.Settings
 	// Security is nil if a TLS section is not understood.
 	Security Security
 	// Loaded holds the settings that the running Cassandra started with, or is nil. MarkDormant sets it.
-	Loaded *tlschange.Settings
+	Loaded *nodeconfig.Settings
 	// OldProtocols reports whether CQL before version 5 is spoken (native_transport_allow_older_protocols).
 	OldProtocols bool
 	// RequestTimeout is the longest time that a coordinator waits for the replicas of one partition.
@@ -184,7 +184,7 @@ func (s *Section) loadsTrust() bool { return s.server || s.ClientAuth != "false"
 
 // Store is one keystore and truststore pair.
 type Store struct {
-	// Name is StoreNode, StoreInternode, StoreClient or that of a tlschange.PeerTrust.
+	// Name is StoreNode, StoreInternode, StoreClient or that of a nodeconfig.PeerTrust.
 	Name   string
 	Format keystore.Format
 	// KeystorePath and TruststorePath are absolute; the last element may be a symbolic link only where Manageable is false.
@@ -206,7 +206,7 @@ type Store struct {
 	// Read leaves it to its caller.
 	Dormant bool
 	// Company is set if the store serves only CQL, so that another CA may sign its leaf.
-	Company company.File
+	Company externalca.File
 
 	sections []*Section
 	needsRSA bool

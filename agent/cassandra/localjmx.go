@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/podconfig"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // JMXRecordSuffix ends the name of a file beside cassandra-env.sh. It stands in for CSM's line where JMX is closed without that
@@ -71,7 +71,7 @@ func (i *Instance) OptionFiles() (paths []string) {
 }
 
 // whyNoJMXLogin leaves alone a login of the operator's, and the options that would keep CSM's password file from being used.
-func (r *reader) whyNoJMXLogin(running tlschange.JVM) string {
+func (r *reader) whyNoJMXLogin(running nodeconfig.JVM) string {
 	switch j := r.inst.JMX; {
 	case !j.seen:
 		return "the agent cannot see the settings of JMX"

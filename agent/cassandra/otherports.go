@@ -8,7 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // secondCQLOption moves TLS to a port of its own, and leaves native_transport_port in plaintext (NativeTransportService, up to 5.0).
@@ -114,7 +114,7 @@ func scriptWords(text string) []string {
 
 // An Override is an option that takes a protection from cassandra.yaml although the protection's own key is right.
 type Override struct {
-	// Protection is a name of package tlschange. Hidden is the key that Settings shows as weaker.
+	// Protection is a name of package nodeconfig. Hidden is the key that Settings shows as weaker.
 	Protection, Hidden string
 	// Section and Key name the option. Removing it ends the override. Change says so in words.
 	Section, Key, Change string
@@ -123,13 +123,13 @@ type Override struct {
 // Overrides returns those of the file.
 func (i *Instance) Overrides() (all []Override) {
 	if i.OtherPorts.SecondCQL != 0 {
-		all = append(all, Override{Protection: tlschange.ClientTLS, Hidden: tlschange.ClientSection + ".optional", Key: secondCQLOption,
+		all = append(all, Override{Protection: nodeconfig.ClientTLS, Hidden: nodeconfig.ClientSection + ".optional", Key: secondCQLOption,
 			Change: secondCQLOption + " must be removed, because it leaves native_transport_port without TLS"})
 	}
 	if i.AuditOptions.discards() {
-		all = append(all, Override{Protection: tlschange.AuditLogOn, Hidden: tlschange.AuditSection + ".enabled",
-			Section: tlschange.AuditSection, Key: "logger",
-			Change: tlschange.AuditSection + " must be enabled with another logger than NoOpAuditLogger"})
+		all = append(all, Override{Protection: nodeconfig.AuditLogOn, Hidden: nodeconfig.AuditSection + ".enabled",
+			Section: nodeconfig.AuditSection, Key: "logger",
+			Change: nodeconfig.AuditSection + " must be enabled with another logger than NoOpAuditLogger"})
 	}
 	return all
 }
@@ -138,7 +138,7 @@ func (i *Instance) Overrides() (all []Override) {
 func (i *Instance) CauseOf(key string) string {
 	for _, o := range i.Overrides() {
 		if o.Hidden == key {
-			return tlschange.KeyChange{Section: o.Section, Key: o.Key}.Path()
+			return nodeconfig.KeyChange{Section: o.Section, Key: o.Key}.Path()
 		}
 	}
 	return key

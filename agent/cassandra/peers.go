@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
@@ -102,7 +102,7 @@ func (r *reader) mayBeOwnIdentity(uri string) bool {
 // applicationsAsPeers warns that a certificate of an application opens the internode port, which asks for no login.
 func (r *reader) applicationsAsPeers() {
 	server, client := &r.inst.Internode, &r.inst.Client
-	if !server.Enabled || server.ClientAuth != "true" || r.inst.PeerTrust() == tlschange.OnlyPeerCA || r.applicationsHaveOwnCA() {
+	if !server.Enabled || server.ClientAuth != "true" || r.inst.PeerTrust() == nodeconfig.OnlyPeerCA || r.applicationsHaveOwnCA() {
 		return
 	}
 	f := Finding{Code: "internode-accepts-applications", Severity: Warning, Line: server.Line,

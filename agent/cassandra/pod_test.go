@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/podconfig"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestTheOptionsOfAManifestCountLikeCSMsLines(t *testing.T) {
@@ -32,7 +32,7 @@ func TestTheOptionsOfAManifestCountLikeCSMsLines(t *testing.T) {
 		}
 		inst, _ = f.read(f.yaml())
 
-		want := tlschange.JVM{GuardJMX: tt.closed, PostQuantum: true}
+		want := nodeconfig.JVM{GuardJMX: tt.closed, PostQuantum: true}
 		if got := inst.Launch; got.File != want || got.Running != want {
 			t.Errorf("%s: got %+v, want %+v in the file and running", name, got, want)
 		}

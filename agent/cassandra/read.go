@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
-	"github.com/cassandra-security-manager/csm/agent/company"
+	"github.com/cassandra-security-manager/csm/agent/externalca"
 	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -37,7 +37,7 @@ type Options struct {
 	// Identity is the SPIFFE ID that CSM gives this node; empty before the agent has joined.
 	Identity string
 	// Company is the agent's file for a CQL port that another CA signs for. It may be empty.
-	Company company.File
+	Company externalca.File
 	// Resolve turns a host name into addresses; nil asks the system. Hostname is this host's name; nil asks the system.
 	Resolve  func(ctx context.Context, host string) ([]netip.Addr, error)
 	Hostname func() (string, error)

@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // Settings returns the options that a migration changes, or nil if a TLS section is not understood.
-func (i *Instance) Settings() *tlschange.Settings {
+func (i *Instance) Settings() *nodeconfig.Settings {
 	n, c := &i.Internode, &i.Client
 	if n.Unknown || c.Unknown {
 		return nil
@@ -19,17 +19,17 @@ func (i *Instance) Settings() *tlschange.Settings {
 
 	s := i.options
 	s.JVM, s.Access.AuditLog = i.Launch.File, i.AuditOptions.writes()
-	s.Internode = tlschange.Internode{Mode: n.Mode, Optional: n.Optional, OptionalUnset: n.Fallback && !n.Optional,
+	s.Internode = nodeconfig.Internode{Mode: n.Mode, Optional: n.Optional, OptionalUnset: n.Fallback && !n.Optional,
 		ClientAuth: n.ClientAuth, VerifyEndpoints: n.EndpointVerification, Peers: i.PeerTrust()}
-	s.Client = tlschange.Client{Enabled: c.Enabled, Optional: c.Optional || c.Enabled && i.OtherPorts.SecondCQL != 0, ClientAuth: c.ClientAuth}
+	s.Client = nodeconfig.Client{Enabled: c.Enabled, Optional: c.Optional || c.Enabled && i.OtherPorts.SecondCQL != 0, ClientAuth: c.ClientAuth}
 	return &s
 }
 
 // The longest values of an option that an agent reports, in bytes.
 const maxClass, maxConstant = 120, 12
 
-func readOptions(top *snakeyaml.Mapping) (s tlschange.Settings) {
-	for _, o := range tlschange.Options {
+func readOptions(top *snakeyaml.Mapping) (s nodeconfig.Settings) {
+	for _, o := range nodeconfig.Options {
 		value := clip.Bytes(strings.ToUpper(top.Text(o.Key, o.Unset)), maxConstant)
 		if o.IsClass {
 			class, _, _ := top.Class(o.Key)
@@ -53,7 +53,7 @@ func (i *Instance) UnnamedClientTrust() *Store {
 }
 
 // MarkDormant marks the stores that cassandra.yaml names, but that a Cassandra with these settings does not serve.
-func (i *Instance) MarkDormant(running tlschange.Settings) {
+func (i *Instance) MarkDormant(running nodeconfig.Settings) {
 	i.Loaded = &running
 	for _, s := range i.Stores {
 		servesNodes := s.Name != StoreClient && s.PeerTrust() == i.PeerTrust()

@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // stores turns the two sections into the pairs of files that CSM knows: one where both share everything, else one each.
@@ -17,7 +17,7 @@ func (r *reader) stores() {
 	i := r.inst
 	server, client := i.Internode.files(), i.Client.files() && i.NativeTransport
 	switch {
-	case i.PeerTrust() != tlschange.NoPeerCA:
+	case i.PeerTrust() != nodeconfig.NoPeerCA:
 		r.peerStores(client)
 	case server && client && r.shared(&i.Internode, &i.Client):
 		r.store(StoreNode, &i.Internode, &i.Client)

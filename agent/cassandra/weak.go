@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // migrate begins the remedy for each weakness that a migration removes.
@@ -46,7 +46,7 @@ func (r *reader) weak(top *snakeyaml.Mapping) {
 			severity, message := Warning, name+" lets anyone connect without a certificate"
 			remedy := "once all who connect have a certificate with clientAuth, and the file that truststore names holds their CA, " +
 				"set require_client_auth: true and restart node by node"
-			if s == client && i.Authenticator == tlschange.Passwords { // a goal that operators choose
+			if s == client && i.Authenticator == nodeconfig.Passwords { // a goal that operators choose
 				severity, message = Info, name+" requires no certificate, so a password is enough to log in"
 				remedy = "run `csm cluster secure --add client-certificates`; or, " + remedy
 			}

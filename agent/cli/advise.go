@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/peerca"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
@@ -68,7 +68,7 @@ func advise(i *cassandra.Instance, s *cassandra.Store, f *agentv1.StoreFacts, la
 
 // missingAnchors names what a truststore lacks for the wanted roots, which are SHA-256 sums in hex. A peer store needs the
 // peer CA of each root. Once the port trusts only peer CAs, it must not have the roots themselves.
-func missingAnchors(trust tlschange.PeerTrust, anchors []*x509.Certificate, wanted []string) (missing []string) {
+func missingAnchors(trust nodeconfig.PeerTrust, anchors []*x509.Certificate, wanted []string) (missing []string) {
 	hasRoot, hasPeerCA := map[string]bool{}, map[string]bool{}
 	for _, a := range anchors {
 		hasRoot[certificate.Hex(certificate.Fingerprint(a.Raw))] = true
@@ -77,9 +77,9 @@ func missingAnchors(trust tlschange.PeerTrust, anchors []*x509.Certificate, want
 
 	for _, root := range wanted {
 		switch {
-		case trust != tlschange.OnlyPeerCA && !hasRoot[root]:
+		case trust != nodeconfig.OnlyPeerCA && !hasRoot[root]:
 			missing = append(missing, "the anchor "+short(root))
-		case trust != tlschange.NoPeerCA && !hasPeerCA[root]:
+		case trust != nodeconfig.NoPeerCA && !hasPeerCA[root]:
 			missing = append(missing, "the peer CA of the anchor "+short(root))
 		}
 	}

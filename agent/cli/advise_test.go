@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/peerca"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
@@ -19,17 +19,17 @@ func TestEachStoreIsComparedWithItsOwnKindOfCA(t *testing.T) {
 	noRoot, noPeerCA := "the anchor "+sum[:16], "the peer CA of the anchor "+sum[:16]
 
 	for _, c := range []struct {
-		trust   tlschange.PeerTrust
+		trust   nodeconfig.PeerTrust
 		anchors []*x509.Certificate
 		want    string
 	}{
-		{tlschange.NoPeerCA, []*x509.Certificate{root}, ""},
-		{tlschange.NoPeerCA, []*x509.Certificate{peer}, noRoot},
-		{tlschange.AcceptPeerCA, []*x509.Certificate{root, peer}, ""},
-		{tlschange.AcceptPeerCA, []*x509.Certificate{root}, noPeerCA},
-		{tlschange.ServePeerCA, []*x509.Certificate{peer}, noRoot},
-		{tlschange.OnlyPeerCA, []*x509.Certificate{peer}, ""},
-		{tlschange.OnlyPeerCA, []*x509.Certificate{root}, noPeerCA},
+		{nodeconfig.NoPeerCA, []*x509.Certificate{root}, ""},
+		{nodeconfig.NoPeerCA, []*x509.Certificate{peer}, noRoot},
+		{nodeconfig.AcceptPeerCA, []*x509.Certificate{root, peer}, ""},
+		{nodeconfig.AcceptPeerCA, []*x509.Certificate{root}, noPeerCA},
+		{nodeconfig.ServePeerCA, []*x509.Certificate{peer}, noRoot},
+		{nodeconfig.OnlyPeerCA, []*x509.Certificate{peer}, ""},
+		{nodeconfig.OnlyPeerCA, []*x509.Certificate{root}, noPeerCA},
 	} {
 		got := strings.Join(missingAnchors(c.trust, c.anchors, []string{sum}), ", ")
 		if got != c.want {

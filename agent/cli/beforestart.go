@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // startWaits limits how long this check delays Cassandra's start. Each name that no resolver answers takes three
@@ -42,7 +42,7 @@ func beforeStart(cmd *cobra.Command, args []string) error {
 	case <-ctx.Done():
 		r.err = fault.New(fault.Unavailable, "check-late", "the check took more than %s", startWaits).Do("run `csm-agent ensure`")
 	}
-	g := cli.Of(cmd)
+	g := term.Of(cmd)
 	if r.err != nil {
 		f := fault.From(r.err)
 		r.all = append(r.all, ensured{Code: f.Reason, Message: "the stores were not checked: " + f.Message, Remedy: f.Remedy})

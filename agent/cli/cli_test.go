@@ -17,8 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // host is a machine with one Cassandra, its stores in place, and an agent.yaml.
@@ -65,11 +65,11 @@ type result struct {
 func (h host) run(args ...string) result {
 	h.t.Helper()
 	root := cli.Root()
-	g := ui.Of(root)
+	g := term.Of(root)
 	var out, errs bytes.Buffer
 	g.In, g.Out, g.Err = strings.NewReader(""), &out, &errs
 	g.Env = func(string) string { return "" }
-	code := ui.Run(context.Background(), root, append(args, "--config", h.config))
+	code := term.Run(context.Background(), root, append(args, "--config", h.config))
 	return result{code, out.String(), errs.String()}
 }
 

@@ -20,10 +20,10 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node"
 	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 	"github.com/cassandra-security-manager/csm/shared/pki/servedchain"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // check is one line of the doctor: good, warning or bad.
@@ -59,7 +59,7 @@ func doctorCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			g := cli.Of(cmd)
+			g := term.Of(cmd)
 			ctx, cancel := g.Context(cmd.Context())
 			defer cancel()
 			d := &doctor{now: g.Now()}
@@ -81,14 +81,14 @@ func doctorCommand() *cobra.Command {
 var worst = map[string]int{"bad": 0, "warning": 1, "good": 2}
 
 // print lists the checks, worst first, with doNotRestart at the top.
-func (d *doctor) print(g *cli.Global) error {
+func (d *doctor) print(g *term.Global) error {
 	slices.SortStableFunc(d.checks, func(a, b check) int {
 		if r := worst[a.Result] - worst[b.Result]; r != 0 {
 			return r
 		}
 		return first(a) - first(b)
 	})
-	t := &cli.Table{Columns: []cli.Column{{Name: "CHECK"}, {Name: "RESULT", Style: resultStyle}, {Name: "DETAIL"}, {Name: "DO"}}}
+	t := &term.Table{Columns: []term.Column{{Name: "CHECK"}, {Name: "RESULT", Style: resultStyle}, {Name: "DETAIL"}, {Name: "DO"}}}
 	var items []any
 	bad := 0
 	for _, c := range d.checks {
@@ -98,7 +98,7 @@ func (d *doctor) print(g *cli.Global) error {
 			bad++
 		}
 	}
-	if err := g.Print(cli.View{Object: items, Items: items, Table: t, Name: func(i any) string { return i.(check).Check }}); err != nil {
+	if err := g.Print(term.View{Object: items, Items: items, Table: t, Name: func(i any) string { return i.(check).Check }}); err != nil {
 		return err
 	}
 	if bad > 0 {
@@ -117,8 +117,8 @@ func first(c check) int {
 	return 1
 }
 
-func resultStyle(cell string) cli.Style {
-	return map[string]cli.Style{"good": cli.Good, "warning": cli.Warn, "bad": cli.Bad}[cell]
+func resultStyle(cell string) term.Style {
+	return map[string]term.Style{"good": term.Good, "warning": term.Warn, "bad": term.Bad}[cell]
 }
 
 func (d *doctor) hold(conf config.Config) {
@@ -252,7 +252,7 @@ func (d *doctor) known(instance string, s nodestatus.Status) {
 	}
 	if !s.IdentityNotAfter.IsZero() && s.IdentityNotAfter.Before(d.now) {
 		d.add(instance+" identity", "bad", "start the agent: it renews by itself within 180 days; later: csm system grace",
-			"the agent's identity ended %s", cli.Ago(d.now, s.IdentityNotAfter))
+			"the agent's identity ended %s", term.Ago(d.now, s.IdentityNotAfter))
 	}
 	if s.Frozen != "" {
 		d.add(instance+" freeze", "warning", "ask who froze it: csm status", "%s", s.Frozen)
@@ -290,14 +290,14 @@ func (d *doctor) leaf(instance string, s *cassandra.Store, running bool) {
 	case running && left < min(24*time.Hour, floor):
 		d.add(doNotRestart, "bad", "keep Cassandra running; `csm why NODE` shows what holds the renewal",
 			"do NOT restart Cassandra: the certificate of store %s expires %s, and only connections that are already open keep working",
-			s.Name, cli.Ago(d.now, end))
+			s.Name, term.Ago(d.now, end))
 	case left <= 0:
-		d.add(name, "bad", "start the agent before Cassandra: it writes a new one", "it ended %s", cli.Ago(d.now, end))
+		d.add(name, "bad", "start the agent before Cassandra: it writes a new one", "it ended %s", term.Ago(d.now, end))
 	case left < floor:
 		d.add(name, "bad", "make sure that the agent reaches a controller; `csm why NODE` says why the certificate was not renewed",
-			"it ends %s", cli.Ago(d.now, end))
+			"it ends %s", term.Ago(d.now, end))
 	default:
-		d.add(name, "good", "", "it ends %s", cli.Ago(d.now, end))
+		d.add(name, "good", "", "it ends %s", term.Ago(d.now, end))
 	}
 }
 

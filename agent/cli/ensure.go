@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // ensured is one problem of a store.
@@ -52,7 +52,7 @@ func ensureCommand() *cobra.Command {
 		if err != nil && len(all) == 0 {
 			return err
 		}
-		if err := errors.Join(printEnsured(cli.Of(cmd), all), err); err != nil {
+		if err := errors.Join(printEnsured(term.Of(cmd), all), err); err != nil {
 			return err
 		}
 		if len(all) > 0 {
@@ -63,8 +63,8 @@ func ensureCommand() *cobra.Command {
 	return c
 }
 
-func printEnsured(g *cli.Global, all []ensured) error {
-	t := &cli.Table{Columns: []cli.Column{{Name: "INSTANCE"}, {Name: "STORE"}, {Name: "RESULT", Style: resultStyle},
+func printEnsured(g *term.Global, all []ensured) error {
+	t := &term.Table{Columns: []term.Column{{Name: "INSTANCE"}, {Name: "STORE"}, {Name: "RESULT", Style: resultStyle},
 		{Name: "WHAT"}, {Name: "DO"}}}
 	items := []any{}
 	for _, e := range all {
@@ -75,7 +75,7 @@ func printEnsured(g *cli.Global, all []ensured) error {
 		t.Add(e.Instance, e.Store, result, e.Code+": "+e.Message, e.Remedy)
 		items = append(items, e)
 	}
-	return g.Print(cli.View{Object: all, Items: items, Table: t, Name: func(i any) string { return i.(ensured).Code }})
+	return g.Print(term.View{Object: all, Items: items, Table: t, Name: func(i any) string { return i.(ensured).Code }})
 }
 
 // ensure checks the stores of the selected instances. It returns an error if a configuration was not understood,
@@ -95,7 +95,7 @@ func ensure(cmd *cobra.Command, args []string, starting bool) ([]ensured, error)
 		if starting {
 			all = append(all, prepareStart(cmd, conf, in)...)
 		}
-		found, err := ensureInstance(conf, in, cli.Of(cmd).Now())
+		found, err := ensureInstance(conf, in, term.Of(cmd).Now())
 		all = append(all, found...)
 		if first == nil {
 			first = err

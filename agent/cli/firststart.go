@@ -10,12 +10,12 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/setup"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/paths"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // How long join waits for the agent's first target, and for the settings and stores of a new node.
@@ -27,7 +27,7 @@ const (
 // awaitsFirstStart reports whether the next step depends on the protections of the cluster, which only the running agent learns.
 func awaitsFirstStart(h *setup.Host) bool { return h.Identity != nil && h.Located.PID == 0 }
 
-func sayNextCommand(g *cli.Global, h *setup.Host) {
+func sayNextCommand(g *term.Global, h *setup.Host) {
 	if s, _, _ := nodestatus.ReadStatus(h.StateFolder()); len(s.Protections.Required) > 0 {
 		g.Say("next, where you run csm: csm protection list %s", resource.Short(resource.Parent(h.Identity.Node)))
 		return
@@ -58,7 +58,7 @@ func allowCommand(h *setup.Host) string {
 
 // awaitPrepared waits until a stopped node of a secured cluster has its settings and stores, and says what to do next.
 // It ignores a status from before since, and one about the file that the node has just left.
-func awaitPrepared(ctx context.Context, g *cli.Global, h *setup.Host, since time.Time) error {
+func awaitPrepared(ctx context.Context, g *term.Global, h *setup.Host, since time.Time) error {
 	if !awaitsFirstStart(h) {
 		return nil
 	}
@@ -77,7 +77,7 @@ func awaitPrepared(ctx context.Context, g *cli.Global, h *setup.Host, since time
 			sayNextCommand(g, h)
 			return nil
 		case missing == "":
-			inFile := slices.DeleteFunc(p.Required, func(name string) bool { return !slices.Contains(tlschange.SettingProtections, name) })
+			inFile := slices.DeleteFunc(p.Required, func(name string) bool { return !slices.Contains(nodeconfig.SettingProtections, name) })
 			g.Say("cassandra.yaml and the stores are ready for %s\nnext: start Cassandra", strings.Join(inFile, ", "))
 			return nil
 		case !p.MayEdit && len(p.Lacking) > 0 || s.Mode != "manage": // the operator has chosen to prepare the node

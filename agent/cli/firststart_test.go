@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/agent/state"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func TestAJoinTrustsOnlyTheStatusOfItsOwnFile(t *testing.T) {
@@ -36,7 +36,7 @@ func TestAJoinTrustsOnlyTheStatusOfItsOwnFile(t *testing.T) {
 
 		var out bytes.Buffer
 		synctest.Test(t, func(t *testing.T) {
-			if err := awaitPrepared(t.Context(), &cli.Global{Err: &out}, h, time.Time{}); err != nil {
+			if err := awaitPrepared(t.Context(), &term.Global{Err: &out}, h, time.Time{}); err != nil {
 				t.Fatal(err)
 			}
 		})

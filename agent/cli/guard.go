@@ -16,8 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/state"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // packagedRestartSocket is that of csm-agent-restart.socket. Cassandra's unit lacks the variable that names it to the agent.
@@ -65,14 +65,14 @@ func guardStart(ctx context.Context, cmd *cobra.Command, conf config.Config, in 
 	g, err := readGuard(conf, in, host)
 
 	// A new folder looks weaker until the helper has brought its notes, which any request makes it do.
-	mayRepair := in.RepairYAML && whyStoppedOffline(conf, in, cli.Of(cmd).Now()) == nil
+	mayRepair := in.RepairYAML && whyStoppedOffline(conf, in, term.Of(cmd).Now()) == nil
 	if err == nil && mayRepair && len(g.Lacking()) > 0 && host.CheckWrite(ctx) == nil {
 		g, err = readGuard(conf, in, host)
 	}
 	if err != nil {
 		return warn("protections-unknown", "the protections were not checked: "+err.Error(), "")
 	}
-	if now := cli.Of(cmd).Now(); g.BeforeStart(ctx, now, whyStoppedOffline(conf, in, now)) {
+	if now := term.Of(cmd).Now(); g.BeforeStart(ctx, now, whyStoppedOffline(conf, in, now)) {
 		s := g.Status()
 		message := "cassandra.yaml was weaker than the cluster requires; repaired " + strings.Join(s.Keys, ", ")
 		if s.Problem != "" {

@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func holdCommand() *cobra.Command {
@@ -37,7 +37,7 @@ func holdCommand() *cobra.Command {
 				return fault.Wrap(err, fault.Internal, "hold", "failed to write %s; changes are not stopped", conf.HoldFile).
 					Do("run this as root")
 			}
-			cli.Of(cmd).Say("changes are stopped: %s", conf.HoldFile)
+			term.Of(cmd).Say("changes are stopped: %s", conf.HoldFile)
 			return nil
 		}}
 }
@@ -53,7 +53,7 @@ func releaseCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			g := cli.Of(cmd)
+			g := term.Of(cmd)
 			// Release the stores first: once HOLD is gone, the agent restores any files that it was not told to accept.
 			failed := releaseInstances(cmd, conf, args)
 			switch err := os.Remove(conf.HoldFile); {
@@ -74,14 +74,14 @@ func releaseInstances(cmd *cobra.Command, conf config.Config, args []string) (er
 		}
 	}
 	for _, in := range list {
-		if err := releaseStores(cmd, cli.Of(cmd), conf, in); err != nil {
+		if err := releaseStores(cmd, term.Of(cmd), conf, in); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func releaseStores(cmd *cobra.Command, g *cli.Global, conf config.Config, in config.Instance) error {
+func releaseStores(cmd *cobra.Command, g *term.Global, conf config.Config, in config.Instance) error {
 	dir := filepath.Join(conf.Folder(in), "install")
 	if _, err := os.Stat(dir); err != nil {
 		return nil // the agent has never written anything here

@@ -17,10 +17,10 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func itoa(n uint64) string { return strconv.FormatUint(n, 10) }
@@ -79,7 +79,7 @@ func inspectCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			g := cli.Of(cmd)
+			g := term.Of(cmd)
 			bad := 0
 			var items []any
 			var text strings.Builder
@@ -100,7 +100,7 @@ func inspectCommand() *cobra.Command {
 			if len(items) == 1 {
 				object = items[0]
 			}
-			if err := g.Print(cli.View{Object: object, Items: items, Name: func(i any) string { return i.(inspection).Config },
+			if err := g.Print(term.View{Object: object, Items: items, Name: func(i any) string { return i.(inspection).Config },
 				Text: text.String()}); err != nil {
 				return err
 			}
@@ -130,7 +130,7 @@ func (x inspection) wrong() (n int) {
 	return n
 }
 
-func inspect(cmd *cobra.Command, i *cassandra.Instance, g *cli.Global) inspection {
+func inspect(cmd *cobra.Command, i *cassandra.Instance, g *term.Global) inspection {
 	x := inspection{Config: i.ConfigPath, Product: i.Product, ClusterName: i.ClusterName, Listen: i.Listen.String(), RPC: i.RPC.String(),
 		StoragePort: i.StoragePort, NativePort: i.NativePort, Datacenter: i.Datacenter, Rack: i.Rack, Version: i.Process.Version,
 		Running: !node.Detect(cmd.Context(), i).Down(), Findings: i.Findings}
@@ -151,7 +151,7 @@ func inspect(cmd *cobra.Command, i *cassandra.Instance, g *cli.Global) inspectio
 	return x
 }
 
-func inspectStore(i *cassandra.Instance, s *cassandra.Store, g *cli.Global) inspectedStore {
+func inspectStore(i *cassandra.Instance, s *cassandra.Store, g *term.Global) inspectedStore {
 	out := inspectedStore{Name: s.Name, Format: string(s.Format), Keystore: s.KeystorePath, Truststore: s.TruststorePath,
 		TrustUnused: s.TrustUnused, Manageable: s.Manageable}
 	for _, p := range s.Ports {

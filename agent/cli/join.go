@@ -17,8 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node"
 	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/agent/state"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
@@ -85,18 +85,18 @@ func joinCommand() *cobra.Command {
 		}
 		if configPath(cmd, false) == config.DefaultPath { // the file of the service
 			units := setup.PlanProxy(cmd.Context())
-			if err := applyUnits(cmd.Context(), cli.Of(cmd), units); err != nil {
+			if err := applyUnits(cmd.Context(), term.Of(cmd), units); err != nil {
 				return err
 			}
 			changed = changed || units.Any()
 		}
-		return printIdentities(cli.Of(cmd), ids, changed, "`csm-agent run` looks after the node from here")
+		return printIdentities(term.Of(cmd), ids, changed, "`csm-agent run` looks after the node from here")
 	}
 	return c
 }
 
 func joinInstance(cmd *cobra.Command, conf config.Config, in config.Instance, p pushed) (*state.Identity, error) {
-	ctx, cancel := cli.Of(cmd).Context(cmd.Context())
+	ctx, cancel := term.Of(cmd).Context(cmd.Context())
 	defer cancel()
 	n, err := p.open(node.Options{Config: conf, Instance: in, Reloader: noReload{}, Clock: clockwork.NewRealClock(),
 		Logger: slog.New(slog.DiscardHandler)})
@@ -107,8 +107,8 @@ func joinInstance(cmd *cobra.Command, conf config.Config, in config.Instance, p 
 	return n.Join(ctx)
 }
 
-func printIdentities(g *cli.Global, ids []*state.Identity, changed bool, note string) error {
-	t := &cli.Table{Columns: []cli.Column{{Name: "NODE"}, {Name: "UID"}, {Name: "INCARNATION", Right: true}, {Name: "UNTIL"}}}
+func printIdentities(g *term.Global, ids []*state.Identity, changed bool, note string) error {
+	t := &term.Table{Columns: []term.Column{{Name: "NODE"}, {Name: "UID"}, {Name: "INCARNATION", Right: true}, {Name: "UNTIL"}}}
 	var items []any
 	for _, id := range ids {
 		until := id.Chain[0].NotAfter.UTC()
@@ -117,12 +117,12 @@ func printIdentities(g *cli.Global, ids []*state.Identity, changed bool, note st
 			"joined": true, "changed": changed})
 	}
 	name := func(i any) string { return i.(map[string]any)["name"].(string) }
-	return g.Print(cli.View{Object: items, Items: items, Table: t, Name: name, Note: note})
+	return g.Print(term.View{Object: items, Items: items, Table: t, Name: name, Note: note})
 }
 
 // setUp is join with flags.
 func setUp(cmd *cobra.Command, r setup.Request, start, dryRun bool) error {
-	g := cli.Of(cmd)
+	g := term.Of(cmd)
 	if err := completeRequest(cmd, &r); err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func setUp(cmd *cobra.Command, r setup.Request, start, dryRun bool) error {
 	return startAgent(cmd, h, unit, managed, h.Changed() || units.Restart || lacksFolder)
 }
 
-func applyUnits(ctx context.Context, g *cli.Global, units setup.UnitChanges) error {
+func applyUnits(ctx context.Context, g *term.Global, units setup.UnitChanges) error {
 	if err := units.Apply(ctx); err != nil {
 		return err
 	}
@@ -201,17 +201,17 @@ func applyUnits(ctx context.Context, g *cli.Global, units setup.UnitChanges) err
 }
 
 // printJoinState is the result of a dry run, and of a join that the service continues.
-func printJoinState(g *cli.Global, h *setup.Host, changed bool) error {
+func printJoinState(g *term.Global, h *setup.Host, changed bool) error {
 	items, text := []any{map[string]any{"joined": h.Identity != nil, "changed": changed}}, "nothing would change\n"
 	if changed {
 		text = "the command would change this host\n"
 	}
-	return g.Print(cli.View{Object: items, Items: items, Text: text, Name: func(any) string { return h.Path() }})
+	return g.Print(term.View{Object: items, Items: items, Text: text, Name: func(any) string { return h.Path() }})
 }
 
 // completeRequest adds what comes from the caller's shell.
 func completeRequest(cmd *cobra.Command, r *setup.Request) (err error) {
-	g := cli.Of(cmd)
+	g := term.Of(cmd)
 	if r.Token == "-" {
 		text, err := io.ReadAll(io.LimitReader(g.In, 1024))
 		if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/medusa"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/setup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // answerWithin keeps a script that runs on a terminal from waiting forever.
@@ -23,7 +23,7 @@ const answerWithin = 2 * time.Minute
 const pasteWithin = 100 * time.Millisecond
 
 // offerChanges asks once whether the agent may edit and restart a Cassandra that is likely to be secured.
-func offerChanges(ctx context.Context, g *cli.Global, h *setup.Host, r setup.Request) error {
+func offerChanges(ctx context.Context, g *term.Global, h *setup.Host, r setup.Request) error {
 	if h.Config.Mode != "manage" || !h.IsUndecided() {
 		return nil
 	}
@@ -71,11 +71,11 @@ func offerChanges(ctx context.Context, g *cli.Global, h *setup.Host, r setup.Req
 func isForAllHosts(r setup.Request) bool { return r.Token != "" && r.Node == "" }
 
 // openKeyboard returns what a person types, or nil if none is there. Standard input may carry the token.
-func openKeyboard(g *cli.Global) io.ReadCloser {
-	if !cli.Terminal(g.Err) {
+func openKeyboard(g *term.Global) io.ReadCloser {
+	if !term.Terminal(g.Err) {
 		return nil
 	}
-	if cli.Terminal(g.In) {
+	if term.Terminal(g.In) {
 		return io.NopCloser(g.In)
 	}
 	tty, err := os.Open("/dev/tty")
@@ -92,7 +92,7 @@ func openKeyboard(g *cli.Global) io.ReadCloser {
 }
 
 // prepareChanges creates the store folder of a Cassandra without TLS, and says who edits and restarts it.
-func prepareChanges(g *cli.Global, h *setup.Host) {
+func prepareChanges(g *term.Global, h *setup.Host) {
 	site := h.Instance().RestartSite(h.Path())
 	allowed := allowsChanges(h.Instance())
 	edits, restarts := "by you, when CSM says so", "by you, when CSM says so"

@@ -8,8 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
 	"github.com/cassandra-security-manager/csm/agent/setup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 var modeMeanings = map[string]string{
@@ -19,9 +19,9 @@ var modeMeanings = map[string]string{
 }
 
 // showHost prints what join found, and what would keep the agent from managing this node.
-func showHost(g *cli.Global, h *setup.Host) {
+func showHost(g *term.Global, h *setup.Host) {
 	line := func(key, format string, args ...any) {
-		g.Say("%-15s %s", key, cli.OneLine(fmt.Sprintf(format, args...)))
+		g.Say("%-15s %s", key, term.OneLine(fmt.Sprintf(format, args...)))
 	}
 	i, in := h.Cassandra, h.Instance()
 	running := "no process found"

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/setup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // modeWait is how long the command waits for a running agent to report the mode, unless --timeout is given.
@@ -35,11 +35,11 @@ func modeCommand() *cobra.Command {
 }
 
 func printMode(cmd *cobra.Command, mode string) error {
-	return cli.Of(cmd).Print(cli.View{Object: map[string]string{"mode": mode}, Text: mode + "\n", Name: func(any) string { return mode }})
+	return term.Of(cmd).Print(term.View{Object: map[string]string{"mode": mode}, Text: mode + "\n", Name: func(any) string { return mode }})
 }
 
 func setMode(cmd *cobra.Command, mode string) error {
-	g, path := cli.Of(cmd), options(cmd).Path
+	g, path := term.Of(cmd), options(cmd).Path
 	conf, err := setup.SetMode(path, mode)
 	if err != nil {
 		return err

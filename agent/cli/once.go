@@ -21,8 +21,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	"github.com/cassandra-security-manager/csm/protocol/tunnel"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const (
@@ -60,7 +60,7 @@ func onceCommand() *cobra.Command {
 func serveOnce(cmd *cobra.Command, _ []string) error {
 	// A cut connection must not kill the agent between two steps of an install.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE)
-	session, err := tunnel.Serve(cli.Of(cmd).In, cli.Of(cmd).Out)
+	session, err := tunnel.Serve(term.Of(cmd).In, term.Of(cmd).Out)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // prepareStart restores what a new folder of Cassandra lacks. A repair needs the store folder, and names the stores again.
@@ -31,7 +31,7 @@ func prepareStart(cmd *cobra.Command, conf config.Config, in config.Instance) []
 func remakeFolders(cmd *cobra.Command, conf config.Config, in config.Instance) (made bool, _ error) {
 	// The agent's user chooses the content, owner and mode of the copies, so root must not write them for it.
 	owner, _ := storefs.FolderOwner(conf.Folder(in))
-	if owner > 0 || whyStoppedOffline(conf, in, cli.Of(cmd).Now()) != nil {
+	if owner > 0 || whyStoppedOffline(conf, in, term.Of(cmd).Now()) != nil {
 		return false, nil //nolint:nilerr // a freeze or a hold is no failure
 	}
 

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 var verdicts = map[agentv1.Verdict]string{agentv1.Verdict_VERDICT_ACCEPTED: "accepted", agentv1.Verdict_VERDICT_REFUSED: "refused",
@@ -64,13 +64,13 @@ func probeCommand() *cobra.Command {
 }
 
 func probeAll(cmd *cobra.Command, inst *cassandra.Instance, args []string, kind string) error {
-	g := cli.Of(cmd)
+	g := term.Of(cmd)
 	ctx, cancel := g.Context(cmd.Context())
 	defer cancel()
 	if len(inst.Stores) == 0 {
 		return fault.New(fault.NotFound, "no-store", "%s has no TLS store", inst.ConfigPath).Do("see `csm-agent inspect`")
 	}
-	t := &cli.Table{Columns: []cli.Column{{Name: "PORT"}, {Name: "KIND"}, {Name: "VERDICT"}, {Name: "SERVED"},
+	t := &term.Table{Columns: []term.Column{{Name: "PORT"}, {Name: "KIND"}, {Name: "VERDICT"}, {Name: "SERVED"},
 		{Name: "GOOD UNTIL"}, {Name: "MS", Right: true}, {Name: "DETAIL"}}}
 	var items []any
 	bad := 0
@@ -126,7 +126,7 @@ func probeAll(cmd *cobra.Command, inst *cassandra.Instance, args []string, kind 
 			}
 		}
 	}
-	if err := g.Print(cli.View{Object: items, Items: items, Table: t, Name: func(i any) string { return i.(probed).Port }}); err != nil {
+	if err := g.Print(term.View{Object: items, Items: items, Table: t, Name: func(i any) string { return i.(probed).Port }}); err != nil {
 		return err
 	}
 	if bad > 0 {

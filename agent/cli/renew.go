@@ -3,8 +3,8 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func renewCommand() *cobra.Command {
@@ -25,7 +25,7 @@ func renewCommand() *cobra.Command {
 			if _, err := instances(conf, args); err != nil {
 				return err
 			}
-			cli.Of(cmd).Say("the agent replaces an expired certificate by itself; `csm why NODE` shows what holds it")
+			term.Of(cmd).Say("the agent replaces an expired certificate by itself; `csm why NODE` shows what holds it")
 			return nil
 		}}
 	c.Flags().BoolVar(&noWayBack, "no-way-back", false, "has no effect")

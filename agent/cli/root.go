@@ -11,14 +11,14 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/setup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	shared "github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Root is the whole command tree.
 func Root() *cobra.Command {
-	r := cli.Root("csm-agent", "Looks after the certificates of the Cassandra on this host",
+	r := term.Root("csm-agent", "Looks after the certificates of the Cassandra on this host",
 		"csm-agent makes keys here, gets certificates for them, writes Cassandra's keystore and truststore, has them\n"+
 			"reloaded, and proves by handshakes that they are in force. Keys never leave the host.\n\n"+
 			"mode in agent.yaml is a ceiling that no controller can raise: observe changes nothing, stage shows what\n"+
@@ -31,7 +31,7 @@ func Root() *cobra.Command {
 		"configuration file (CSM_AGENT_CONFIG); after a join without root, ~/.local/state/csm/agent.yaml")
 	r.AddCommand(runCommand(), joinCommand(), inspectCommand(), planCommand(), doctorCommand(), probeCommand(),
 		statusCommand(), ensureCommand(), sealCommand(),
-		holdCommand(), releaseCommand(), helperCommand(), serviceCommand(), cli.ConfigCommand(config.Defaults, options))
+		holdCommand(), releaseCommand(), helperCommand(), serviceCommand(), term.ConfigCommand(config.Defaults, options))
 	r.AddCommand(renewCommand(), modeCommand(), onceCommand())
 	return r
 }
@@ -46,7 +46,7 @@ func configPath(cmd *cobra.Command, create bool) string {
 	if f := cmd.Flags().Lookup("config"); f.Changed {
 		return f.Value.String()
 	}
-	return setup.ConfigPath(cli.Of(cmd).Env, create)
+	return setup.ConfigPath(term.Of(cmd).Env, create)
 }
 
 func load(cmd *cobra.Command) (config.Config, error) {

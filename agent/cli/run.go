@@ -21,9 +21,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	shared "github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // softMemory is the soft limit of the Go heap, in bytes. It keeps the whole process below 30 MB.
@@ -43,7 +43,7 @@ func runCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			log, err := logger(conf, cli.Of(cmd).Err)
+			log, err := logger(conf, term.Of(cmd).Err)
 			if err != nil {
 				return err
 			}
@@ -126,9 +126,9 @@ func run(ctx context.Context, conf config.Config, path string, mode func() agent
 		}
 		nodes = append(nodes, n)
 	}
-	cli.Ready(log)
-	context.AfterFunc(ctx, func() { cli.Stopping(log) })
-	log.Info("started", "mode", conf.Mode, "instances", len(nodes), "version", cli.Version)
+	term.Ready(log)
+	context.AfterFunc(ctx, func() { term.Stopping(log) })
+	log.Info("started", "mode", conf.Mode, "instances", len(nodes), "version", term.Version)
 	var wg sync.WaitGroup
 	errs := make([]error, len(nodes))
 	for i, n := range nodes {
@@ -164,7 +164,7 @@ func helperCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			rw := pipe{cli.Of(cmd).In, cli.Of(cmd).Out}
+			rw := pipe{term.Of(cmd).In, term.Of(cmd).Out}
 			switch {
 			case len(args) == 0:
 				return reload.Serve(cmd.Context(), rw, conf.Commands())

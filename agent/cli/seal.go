@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/state"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func sealCommand() *cobra.Command {
@@ -34,8 +34,8 @@ func sealCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		g := cli.Of(cmd)
-		t := &cli.Table{Columns: []cli.Column{{Name: "REMOVED"}}}
+		g := term.Of(cmd)
+		t := &term.Table{Columns: []term.Column{{Name: "REMOVED"}}}
 		items := []any{}
 		for _, p := range gone {
 			t.Add(p)
@@ -56,7 +56,7 @@ func sealCommand() *cobra.Command {
 		for _, k := range kept {
 			g.Say("not removed: %s contains a private key that every copy of the disk would have; --stores removes it", k)
 		}
-		return g.Print(cli.View{Object: gone, Items: items, Table: t, Name: func(i any) string { return i.(string) }})
+		return g.Print(term.View{Object: gone, Items: items, Table: t, Name: func(i any) string { return i.(string) }})
 	}
 	return c
 }

@@ -11,8 +11,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/service"
 	"github.com/cassandra-security-manager/csm/agent/setup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func serviceCommand() *cobra.Command {
@@ -24,27 +24,27 @@ func serviceCommand() *cobra.Command {
 	install.Flags().StringVar(&user, "user", user, "user of the service: the user that runs Cassandra")
 	var dry bool
 	uninstall := serviceVerb("uninstall", "Stop the service and forget it; state and stores stay", &user,
-		func(g *cli.Global, o service.Options, m service.Manager) error {
+		func(g *term.Global, o service.Options, m service.Manager) error {
 			return uninstallService(g, o, m, dry)
 		})
 	uninstall.Flags().BoolVar(&dry, "dry-run", false, "show what would be done; change nothing")
 	c := &cobra.Command{Use: "service", Short: "Install the agent as a service on hosts without the package"}
 	c.AddCommand(install, uninstall,
-		serviceVerb("start", "Start it, once the agent has joined", &user, func(_ *cli.Global, o service.Options, m service.Manager) error {
+		serviceVerb("start", "Start it, once the agent has joined", &user, func(_ *term.Global, o service.Options, m service.Manager) error {
 			if err := service.Joined(o.Config); err != nil {
 				return err
 			}
 			return m.Start()
 		}),
 		serviceVerb("stop", "Stop it; what it is doing ends or is rolled back first", &user,
-			func(_ *cli.Global, _ service.Options, m service.Manager) error { return m.Stop() }),
+			func(_ *term.Global, _ service.Options, m service.Manager) error { return m.Stop() }),
 		serviceVerb("status", "Say whether it runs: exit code 0 if so, 10 when stopped, 4 when not installed", &user, serviceStatus),
 		serviceRunCommand())
 	return c
 }
 
 // serviceVerb is a command that speaks to the service manager about the service of this program and configuration.
-func serviceVerb(use, short string, user *string, do func(*cli.Global, service.Options, service.Manager) error) *cobra.Command {
+func serviceVerb(use, short string, user *string, do func(*term.Global, service.Options, service.Manager) error) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, Args: cobra.NoArgs, Example: "  csm-agent service " + use,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conf, err := load(cmd)
@@ -62,11 +62,11 @@ func serviceVerb(use, short string, user *string, do func(*cli.Global, service.O
 			if err != nil {
 				return err
 			}
-			return do(cli.Of(cmd), o, m)
+			return do(term.Of(cmd), o, m)
 		}}
 }
 
-func installService(g *cli.Global, o service.Options, m service.Manager) error {
+func installService(g *term.Global, o service.Options, m service.Manager) error {
 	if err := m.Install(); err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func installService(g *cli.Global, o service.Options, m service.Manager) error {
 	return nil
 }
 
-func uninstallService(g *cli.Global, o service.Options, m service.Manager, dry bool) error {
+func uninstallService(g *term.Global, o service.Options, m service.Manager, dry bool) error {
 	if dry {
 		s, err := m.State()
 		g.Say("the service is %s; it would be stopped and removed; %s and Cassandra's keystores would stay", s, o.Config.StateDir)
@@ -96,15 +96,15 @@ func uninstallService(g *cli.Global, o service.Options, m service.Manager, dry b
 	return nil
 }
 
-func serviceStatus(g *cli.Global, _ service.Options, m service.Manager) error {
+func serviceStatus(g *term.Global, _ service.Options, m service.Manager) error {
 	s, err := m.State()
 	if err != nil {
 		return err
 	}
-	var p cli.Pairs
+	var p term.Pairs
 	p.Add("service", "%s", s)
 	object := map[string]any{"name": service.Name, "state": s}
-	if err := g.Print(cli.View{Object: object, Pairs: p, Name: func(any) string { return string(s) }}); err != nil {
+	if err := g.Print(term.View{Object: object, Pairs: p, Name: func(any) string { return string(s) }}); err != nil {
 		return err
 	}
 	switch s {

@@ -11,10 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/agent/state"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	shared "github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/systemd"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // configPoll is how often an agent in the foreground reads agent.yaml.
@@ -22,7 +22,7 @@ const configPoll = time.Second
 
 // startAgent starts the service if this caller manages one that fits, and else runs the agent until Ctrl-C.
 func startAgent(cmd *cobra.Command, h *setup.Host, unit setup.Unit, managed, changed bool) error {
-	g, ctx := cli.Of(cmd), cmd.Context()
+	g, ctx := term.Of(cmd), cmd.Context()
 	began := time.Now()
 	running := state.InUse(h.StateFolder())
 	switch {
@@ -90,7 +90,7 @@ func runUntilChanged(cmd *cobra.Command, path string, restarter restart.Host) er
 	if err != nil {
 		return err
 	}
-	log, err := logger(conf, cli.Of(cmd).Err)
+	log, err := logger(conf, term.Of(cmd).Err)
 	if err != nil {
 		return err
 	}

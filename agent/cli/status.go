@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 type certs = []*x509.Certificate
@@ -31,13 +31,13 @@ func statusCommand() *cobra.Command {
 			"Exit code 0: everything is fine. 10: check it. 1: you must act.",
 		Example: "  csm-agent status\n  csm-agent status -o json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			g := cli.Of(cmd)
+			g := term.Of(cmd)
 			all, err := readAll(cmd, args)
 			if err != nil {
 				return err
 			}
 			worst := nodestatus.Green
-			t := &cli.Table{Columns: []cli.Column{{Name: "NODE"}, {Name: "MODE"}, {Name: "CONTROLLER"}, {Name: "STORE"},
+			t := &term.Table{Columns: []term.Column{{Name: "NODE"}, {Name: "MODE"}, {Name: "CONTROLLER"}, {Name: "STORE"},
 				{Name: "STATE", Style: stateStyle}, {Name: "LEAF"},
 				{Name: "GOOD UNTIL (UTC)"}, {Name: "NEXT"}, {Name: "GENERATION", Right: true, Wide: true}, {Name: "KEYSTORE", Wide: true}}}
 			var items []any
@@ -66,7 +66,7 @@ func statusCommand() *cobra.Command {
 			if len(items) == 1 {
 				object = items[0]
 			}
-			if err := g.Print(cli.View{Object: object, Items: items, Table: t, Name: func(i any) string {
+			if err := g.Print(term.View{Object: object, Items: items, Table: t, Name: func(i any) string {
 				return i.(health).Status.Node
 			}, Note: strings.TrimSpace(notes.String())}); err != nil {
 				return err
@@ -81,17 +81,17 @@ func statusCommand() *cobra.Command {
 		}}
 }
 
-func stateStyle(cell string) cli.Style {
+func stateStyle(cell string) term.Style {
 	switch cell {
 	case "proven":
-		return cli.Good
+		return term.Good
 	case "failed", "contested":
-		return cli.Bad
+		return term.Bad
 	}
-	return cli.Warn
+	return term.Warn
 }
 
-func rows(t *cli.Table, s nodestatus.Status) {
+func rows(t *term.Table, s nodestatus.Status) {
 	who, link := s.Node, s.Link.Controller
 	if who == "" {
 		who = "(not joined) " + s.Config
@@ -162,12 +162,12 @@ func planCommand() *cobra.Command {
 		Long:    "plan shows the last decision of the agent. Exit code 10 when a change is pending.",
 		Example: "  csm-agent plan\n  csm-agent plan -o json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			g := cli.Of(cmd)
+			g := term.Of(cmd)
 			all, err := readAll(cmd, args)
 			if err != nil {
 				return err
 			}
-			t := &cli.Table{Columns: []cli.Column{{Name: "STORE"}, {Name: "WANTED", Right: true},
+			t := &term.Table{Columns: []term.Column{{Name: "STORE"}, {Name: "WANTED", Right: true},
 				{Name: "INSTALLED", Right: true}, {Name: "WOULD DO"}, {Name: "NOW"}, {Name: "WHY"}}}
 			var items []any
 			todo := 0
@@ -181,7 +181,7 @@ func planCommand() *cobra.Command {
 						"installed": x.Generation, "keystore": x.Keystore, "truststore": x.Truststore, "next": x.Next})
 				}
 			}
-			if err := g.Print(cli.View{Object: items, Items: items, Table: t, Name: func(i any) string {
+			if err := g.Print(term.View{Object: items, Items: items, Table: t, Name: func(i any) string {
 				return i.(map[string]any)["store"].(string)
 			}}); err != nil {
 				return err

@@ -16,10 +16,10 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // DefaultMode changes nothing on the host.
@@ -61,7 +61,7 @@ type Config struct {
 	// The search for certificates on this host.
 	Scan Scan `yaml:"scan"`
 	// The agent's log, on stderr.
-	Log cli.Log `yaml:"log"`
+	Log term.Log `yaml:"log"`
 }
 
 // Join says by what evidence an identity is asked for.
@@ -178,7 +178,7 @@ type Scan struct {
 // Defaults is what an empty file means.
 func Defaults() Config {
 	return Config{Mode: DefaultMode, StateDir: DefaultStateDir, HoldFile: defaultHoldFile,
-		Join: Join{Method: "token"}, Scan: Scan{Every: 24 * time.Hour}, Log: cli.Log{Level: "info", Format: "json"}}
+		Join: Join{Method: "token"}, Scan: Scan{Every: 24 * time.Hour}, Log: term.Log{Level: "info", Format: "json"}}
 }
 
 // Check finds what cannot work; the loader calls it.

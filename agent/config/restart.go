@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/medusa"
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
@@ -75,7 +75,7 @@ func (in Instance) StoreFolders() []string {
 
 // JMXLoginFile is the path of the password file that the stage jmx-login gives to JMX.
 func (in Instance) JMXLoginFile() string {
-	return filepath.Join(in.StoreFolders()[0], tlschange.JMXLoginFile)
+	return filepath.Join(in.StoreFolders()[0], nodeconfig.JMXLoginFile)
 }
 
 // MedusaFile is the path of medusa.ini.

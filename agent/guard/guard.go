@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
@@ -25,10 +25,10 @@ const stateFile = "protections.json"
 // saved is the content of stateFile.
 type saved struct {
 	// UID is the node that the list was sent to.
-	UID      string             `json:"uid,omitempty"`
-	Required []string           `json:"required,omitempty"`
-	Model    tlschange.Settings `json:"model,omitzero"`
-	Declared time.Time          `json:"declared,omitzero"`
+	UID      string              `json:"uid,omitempty"`
+	Required []string            `json:"required,omitempty"`
+	Model    nodeconfig.Settings `json:"model,omitzero"`
+	Declared time.Time           `json:"declared,omitzero"`
 	// Migrating is true if the last target had a migration.
 	Migrating bool `json:"migrating,omitempty"`
 	// Answered and AnsweredUntil identify the last request. A restore of the controllers may repeat an index.
@@ -108,7 +108,7 @@ func (g *Guard) Accept(uid string, target *agentv1.Target) (changed bool) {
 		g.End()
 	case t.GetModel() != nil && !declared.Before(g.Declared):
 		g.firstWriteDue = g.firstWriteDue || len(g.Required) == 0 // until Advance has judged the file
-		g.UID, g.Required, g.Model, g.Declared = uid, t.Required, *tlschange.FromProto(t.Model), declared
+		g.UID, g.Required, g.Model, g.Declared = uid, t.Required, *nodeconfig.FromProto(t.Model), declared
 	}
 
 	g.Migrating = len(g.Required) > 0 && target.Migration != nil
@@ -120,7 +120,7 @@ func (g *Guard) Accept(uid string, target *agentv1.Target) (changed bool) {
 func (g *Guard) Observe(file *cassandra.Instance) { g.file, g.keysSaved = file, false }
 
 // settings returns nil if the file is not understood.
-func (g *Guard) settings() *tlschange.Settings {
+func (g *Guard) settings() *nodeconfig.Settings {
 	if g.file == nil {
 		return nil
 	}
@@ -137,7 +137,7 @@ func (g *Guard) Lacking() []string {
 
 func (g *Guard) weakerKeys() (keys []string) {
 	if s := g.settings(); s != nil {
-		for _, change := range tlschange.Differences(*s, s.Raised(g.Required, g.Model)) {
+		for _, change := range nodeconfig.Differences(*s, s.Raised(g.Required, g.Model)) {
 			keys = append(keys, g.file.CauseOf(change.Path()))
 		}
 	}

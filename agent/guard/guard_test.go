@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/guard"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const stock = `listen_address: 127.0.0.1
@@ -75,8 +75,8 @@ func newNode(t *testing.T, automatic bool) *node {
 	n := &node{t: t, view: guard.View{Now: time.Now()}, site: restart.Site{Config: filepath.Join(dir, "cassandra.yaml"), StoreFolder: dir,
 		ManageYAML: true, Read: cassandra.Options{Roots: []string{dir}, Proc: dir, WorkDir: dir}}}
 
-	model := tlschange.Settings{Authenticator: tlschange.Passwords,
-		Access: tlschange.Access{Authorizer: tlschange.Permissions, AuditLog: true}}.After(tlschange.Require, false)
+	model := nodeconfig.Settings{Authenticator: nodeconfig.Passwords,
+		Access: nodeconfig.Access{Authorizer: nodeconfig.Permissions, AuditLog: true}}.After(nodeconfig.Require, false)
 	n.target = &agentv1.Target{Protection: &agentv1.ProtectionTarget{Required: model.Protections(), Model: model.Proto(),
 		DeclareTime: timestamppb.New(n.view.Now)}}
 	n.startAgent("uid", automatic)

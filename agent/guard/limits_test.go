@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // countingHelper counts the requests that write, and fails them on demand. Its restart lasts until the test ends.
@@ -27,7 +27,7 @@ type countingHelper struct {
 	testEnded     <-chan struct{}
 }
 
-func (h *countingHelper) EditFrom(ctx context.Context, from restart.Recall, want tlschange.Settings, password string) error {
+func (h *countingHelper) EditFrom(ctx context.Context, from restart.Recall, want nodeconfig.Settings, password string) error {
 	if h.edits++; h.failure != nil {
 		return h.failure
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // pages returns the errors that the controllers make of the node's files, while Cassandra runs on unchanged.
@@ -36,11 +36,11 @@ func (n *node) pages() (errors []health.Condition) {
 
 func TestEachWayOfWeakeningANodePagesBeforeTheRestartAndItsRemedyEndsThat(t *testing.T) {
 	const (
-		yaml, script, options = "cassandra.yaml", tlschange.EnvFile, "jvm-server.options"
+		yaml, script, options = "cassandra.yaml", nodeconfig.EnvFile, "jvm-server.options"
 		jmx                   = "-Dcom.sun.management.jmxremote."
 		repair                = "csm protection repair prod -T t"
 	)
-	guardLine := tlschange.EnvLines[tlschange.JMXClosed] + "\n"
+	guardLine := nodeconfig.EnvLines[nodeconfig.JMXClosed] + "\n"
 	line := func(option string) string { return `JVM_OPTS="$JVM_OPTS ` + option + "\"\n" }
 
 	for name, c := range map[string]struct {
@@ -59,7 +59,7 @@ func TestEachWayOfWeakeningANodePagesBeforeTheRestartAndItsRemedyEndsThat(t *tes
 		"a silent logger":   {yaml, "FileAuditLogger", "NoOpAuditLogger", "another logger than NoOpAuditLogger", ""},
 		"a second CQL port": {yaml, "", "native_transport_port_ssl: 9142\n", "native_transport_port_ssl must be removed", ""},
 		"remote JMX":        {script, guardLine, guardLine + line("-Dcassandra.jmx.remote.port=7199"), "CSM's line for jmx", ""},
-		"the key exchange":  {script, tlschange.EnvLines[tlschange.PostQuantum], "", "CSM's line for post-quantum", ""},
+		"the key exchange":  {script, nodeconfig.EnvLines[nodeconfig.PostQuantum], "", "CSM's line for post-quantum", ""},
 		"the JVM's own JMX": {script, "", line(jmx + "port=7299 " + jmx + "authenticate=false"), "port 7299 (JMX)",
 			"com.sun.management.jmxremote.port"},
 		"the JVM's own JMX after CSM's line": {script, guardLine, guardLine + line(jmx+"port=7299 "+jmx+"authenticate=false"),
@@ -73,8 +73,8 @@ func TestEachWayOfWeakeningANodePagesBeforeTheRestartAndItsRemedyEndsThat(t *tes
 				n.must(os.WriteFile(filepath.Join(n.site.StoreFolder, file), []byte(text), 0o600))
 			}
 
-			model := *tlschange.FromProto(n.target.Protection.Model)
-			model.JVM = tlschange.JVM{GuardJMX: true, PostQuantum: true}
+			model := *nodeconfig.FromProto(n.target.Protection.Model)
+			model.JVM = nodeconfig.JVM{GuardJMX: true, PostQuantum: true}
 			n.target.Protection.Required, n.target.Protection.Model = model.Protections(), model.Proto()
 			write(script, model.JVM.Script(""))
 			write(options, "")

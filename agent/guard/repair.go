@@ -7,7 +7,7 @@ import (
 	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const (
@@ -186,7 +186,9 @@ func (g *Guard) whyPaused(held error) error {
 }
 
 // isWeaker reports whether settings are known, and lack a required protection.
-func (g *Guard) isWeaker(s *tlschange.Settings) bool { return s != nil && len(s.Lacks(g.Required)) > 0 }
+func (g *Guard) isWeaker(s *nodeconfig.Settings) bool {
+	return s != nil && len(s.Lacks(g.Required)) > 0
+}
 
 func (g *Guard) repair(ctx context.Context, v View) error {
 	if err := g.runner.Repair(ctx, g.Required, g.Model); err != nil {

@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/cassandra-security-manager/csm/agent/reload"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const (
@@ -42,7 +42,7 @@ func (f folder) planned() (p planned) {
 }
 
 func (i *Installer) budget(site Site) *reload.Budget {
-	if site.Store.PeerTrust() != tlschange.NoPeerCA {
+	if site.Store.PeerTrust() != nodeconfig.NoPeerCA {
 		return i.o.PeerBudget
 	}
 	return i.o.Budget

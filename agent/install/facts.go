@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/peerca"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/shared/pki/servedchain"
@@ -61,7 +61,7 @@ func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 		}
 		id := fingerprint(a)
 		f.Anchors = append(f.Anchors, id[:])
-		if root := peerca.RootOf(a); root != nil && s.PeerTrust() == tlschange.OnlyPeerCA && len(f.PeerRoots) < 64 {
+		if root := peerca.RootOf(a); root != nil && s.PeerTrust() == nodeconfig.OnlyPeerCA && len(f.PeerRoots) < 64 {
 			f.PeerRoots = append(f.PeerRoots, root)
 		}
 	}

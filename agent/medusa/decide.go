@@ -1,12 +1,12 @@
 package medusa
 
-import "github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+import "github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 
 // View is what decides the lines of medusa.ini.
 type View struct {
 	Config Config
 	// Running are the settings of Cassandra's process, and Next those of its next start.
-	Running, Next tlschange.Settings
+	Running, Next nodeconfig.Settings
 	// AsksForPassword describes the running Cassandra.
 	AsksForPassword bool
 }

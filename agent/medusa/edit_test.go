@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/medusa"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
@@ -77,7 +77,7 @@ func TestTheSettingsOfOthersAreLeftAlone(t *testing.T) {
 }
 
 func TestTheLinesFollowCassandra(t *testing.T) {
-	var plain, optional, required, jmx tlschange.Settings
+	var plain, optional, required, jmx nodeconfig.Settings
 	optional.Client.Optional, required.Client.Enabled = true, true
 	jmx.Client.Enabled, jmx.JVM.JMXLogin = true, true
 	files, own := medusa.Lines{TLS: true, Login: true}, medusa.Config{HasOwnLogin: true, HasOwnJMXLogin: true}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // The keys of the section [cassandra]. Medusa reads the files username and password in the folder keyLogin, also outside Kubernetes.
@@ -49,7 +49,7 @@ func (l Lines) settings(storeFolder string) (all []setting) {
 		all = append(all, setting{keyLogin, in("")})
 	}
 	if l.JMX {
-		all = append(all, setting{keyJMXUser, tlschange.JMXAgentUser}, setting{keyJMXFile, filepath.Join(storeFolder, tlschange.JMXLoginFile)},
+		all = append(all, setting{keyJMXUser, nodeconfig.JMXAgentUser}, setting{keyJMXFile, filepath.Join(storeFolder, nodeconfig.JMXLoginFile)},
 			setting{key: "nodetool_password"}, setting{key: keyJMXSecrets})
 	}
 	return all
@@ -117,7 +117,7 @@ func whyNotEditable(text, storeFolder string) string {
 		return "medusa.ini has TLS settings of its own"
 	case anchors != "" && !isOurs:
 		return "medusa.ini names the files of another agent"
-	case !tlschange.FitsScript(storeFolder):
+	case !nodeconfig.FitsScript(storeFolder):
 		return "medusa.ini cannot name the first of store_roots"
 	}
 	return ""

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/host/trustedfile"
 )
 
@@ -69,7 +69,7 @@ func Read(path, storeFolder string) (Config, error) {
 	own := optionsOf(withoutEdit(text))
 	c := Config{options: optionsOf(text), Obstacle: whyNotEditable(text, storeFolder)}
 	c.Lines = linesIn(c.options, text, storeFolder)
-	c.HasOwnLogin = own[keyLogin] != "" || own["cql_username"] != "" && own["cql_username"] != tlschange.DefaultRole
+	c.HasOwnLogin = own[keyLogin] != "" || own["cql_username"] != "" && own["cql_username"] != nodeconfig.DefaultRole
 	c.HasOwnJMXLogin = own[keyJMXUser] != "" || own[keyJMXSecrets] != ""
 
 	if c.Obstacle == "" && !trustedfile.HasTrustedOwner(info) {
@@ -90,6 +90,6 @@ func (c Config) Facts() *agentv1.MedusaFacts {
 	hasBundleLogin := hasBundle && jmxFile == filepath.Join(folder, "jmxremote.password")
 
 	return &agentv1.MedusaFacts{IsRead: true, HasBundle: hasBundle, HasTls: c.options[keyAnchors] != "", UsesAgentFiles: c.Lines.TLS,
-		HasJmxLogin:     hasBundleLogin || filepath.Base(jmxFile) == tlschange.JMXLoginFile,
-		UsesDefaultRole: folder == "" && c.options["cql_username"] == tlschange.DefaultRole}
+		HasJmxLogin:     hasBundleLogin || filepath.Base(jmxFile) == nodeconfig.JMXLoginFile,
+		UsesDefaultRole: folder == "" && c.options["cql_username"] == nodeconfig.DefaultRole}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/links"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
@@ -55,14 +55,14 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 	}
 
 	f.Doors = []*agentv1.Door{
-		{Name: tlschange.NodesOnly, Obstacle: cmp.Or(whyNoPeerCA(inst), runner.WhyNoPeerStores()),
-			Closed: inst.ChecksPeerIdentity() || inst.Loaded != nil && slices.Contains(inst.Loaded.Protections(), tlschange.NodesOnly)},
-		{Name: tlschange.JMXClosed, Closed: inst.JMX.IsClosed(), Obstacle: cmp.Or(inst.WhyNotLocal(), noJMX)},
-		{Name: tlschange.PostQuantum, Obstacle: cmp.Or(inst.Launch.NoHybrid, noHybrid),
-			Closed: tlschange.ResistsQuantum(f.InternodeGroup) && tlschange.ResistsQuantum(f.CqlGroup)},
-		{Name: tlschange.JMXLogin, Obstacle: n.whyNoJMXLogin()},
-		{Name: tlschange.RestorePort, Obstacle: whyNoRestorePort(inst)},
-		{Name: tlschange.Endpoints}, // tells the controllers that this agent tries endpoints and jmx-login
+		{Name: nodeconfig.NodesOnly, Obstacle: cmp.Or(whyNoPeerCA(inst), runner.WhyNoPeerStores()),
+			Closed: inst.ChecksPeerIdentity() || inst.Loaded != nil && slices.Contains(inst.Loaded.Protections(), nodeconfig.NodesOnly)},
+		{Name: nodeconfig.JMXClosed, Closed: inst.JMX.IsClosed(), Obstacle: cmp.Or(inst.WhyNotLocal(), noJMX)},
+		{Name: nodeconfig.PostQuantum, Obstacle: cmp.Or(inst.Launch.NoHybrid, noHybrid),
+			Closed: nodeconfig.ResistsQuantum(f.InternodeGroup) && nodeconfig.ResistsQuantum(f.CqlGroup)},
+		{Name: nodeconfig.JMXLogin, Obstacle: n.whyNoJMXLogin()},
+		{Name: nodeconfig.RestorePort, Obstacle: whyNoRestorePort(inst)},
+		{Name: nodeconfig.Endpoints}, // tells the controllers that this agent tries endpoints and jmx-login
 	}
 	for _, d := range f.Doors {
 		d.Obstacle = clip.Bytes(d.Obstacle, maxObstacle)

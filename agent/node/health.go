@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/survey"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
@@ -229,8 +229,8 @@ func (n *Node) lookHealth(ctx context.Context) {
 	linkCheck := n.checkLinks(ctx, inst, migration, look)
 	for _, name := range migration.GetAttempts() {
 		done := func() {}
-		if name == tlschange.TryDefaultPassword {
-			done = n.protections.own.Begin(tlschange.NoDefaultPassword, inst.CQLPort().Address, n.o.Clock.Now)
+		if name == nodeconfig.TryDefaultPassword {
+			done = n.protections.own.Begin(nodeconfig.NoDefaultPassword, inst.CQLPort().Address, n.o.Clock.Now)
 		}
 		linkCheck.Attempts = append(linkCheck.Attempts, n.observable(inst).Attempt(ctx, observed, name))
 		done()
@@ -313,7 +313,7 @@ func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agent
 	h.Probes, h.SingleReplica, h.Reason, h.Unprobed = ring.Probes, ring.SingleReplica, ring.Reason, ring.Unprobed
 	h.Keyspaces = ring.Keyspaces
 	n.health.tools.Find(ctx, conn, c.Seen)
-	if running := (tlschange.Settings{Authenticator: inst.RunningAuthenticator()}); !running.HasLogins() && inst.IsSeed() {
+	if running := (nodeconfig.Settings{Authenticator: inst.RunningAuthenticator()}); !running.HasLogins() && inst.IsSeed() {
 		c.Logins = survey.Logins(ctx, conn)
 	}
 	if ring.Reason == "cql-not-granted" && first == nil {

@@ -24,7 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -58,7 +58,7 @@ func newHost(t *testing.T) *host {
 		Instance: config.Instance{Config: filepath.Join(dir, "cassandra.yaml"), WorkDir: dir, StoreRoots: []string{h.stores}, ManageYAML: true}}
 
 	h.must(os.Mkdir(h.stores, 0o700))
-	h.write(filepath.Join(dir, tlschange.EnvFile), "")
+	h.write(filepath.Join(dir, nodeconfig.EnvFile), "")
 	h.writeYAML(o.Instance.Config, "changeit")
 	h.start(o)
 	t.Cleanup(func() { h.Close() })
@@ -292,10 +292,10 @@ func TestAnObservingPodDoesNotReencodeItsStores(t *testing.T) {
 
 // leaveUnusedStore returns the keystore of an earlier pass of a migration.
 func (h *host) leaveUnusedStore() string {
-	record := h.installer.Record(h.site(&cassandra.Store{Name: tlschange.AcceptPeerCA.Store()}))
+	record := h.installer.Record(h.site(&cassandra.Store{Name: nodeconfig.AcceptPeerCA.Store()}))
 	h.must(os.MkdirAll(filepath.Dir(record), 0o700))
 
-	keystore := tlschange.AcceptPeerCA.File(h.store().KeystorePath)
+	keystore := nodeconfig.AcceptPeerCA.File(h.store().KeystorePath)
 	h.write(keystore, "")
 	return keystore
 }
@@ -401,7 +401,7 @@ func TestAnAgentReportsAtOnceWhyItCannotWriteCassandraYAML(t *testing.T) {
 		"the helper cannot write": func(h *host) { h.unwritable = errors.New("read-only") },
 		"a repair is held": func(h *host) {
 			stops["held"](h)
-			h.guard.Required = tlschange.Settings{Authenticator: tlschange.Passwords}.Protections()
+			h.guard.Required = nodeconfig.Settings{Authenticator: nodeconfig.Passwords}.Protections()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -14,14 +14,14 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/install"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 var (
 	// jmxWord has no character that a password file reads as a separator, a comment or an escape.
 	jmxWord      = regexp.MustCompile(`^\w+$`)
-	agentJMXLine = regexp.MustCompile(`(?m)^` + tlschange.JMXAgentUser + ` (\w+)$`)
+	agentJMXLine = regexp.MustCompile(`(?m)^` + nodeconfig.JMXAgentUser + ` (\w+)$`)
 )
 
 // jmxLogins keeps the password file of JMX equal to the controllers' list. Java reads the file at each login.
@@ -62,7 +62,7 @@ func (l *jmxLogins) update(ctx context.Context) error {
 	if err != nil && !isMissing {
 		return err
 	}
-	if !isMissing && l.o.Clock.Since(l.asked) < tlschange.JMXLoginsEvery {
+	if !isMissing && l.o.Clock.Since(l.asked) < nodeconfig.JMXLoginsEvery {
 		return nil
 	}
 
@@ -107,10 +107,10 @@ func jmxPasswords(present string, logins []*agentv1.JMXLogin) string {
 		own = match[1]
 	}
 
-	content := "# csm-agent replaces this file.\n" + tlschange.JMXAgentUser + " " + own + "\n"
+	content := "# csm-agent replaces this file.\n" + nodeconfig.JMXAgentUser + " " + own + "\n"
 	for _, l := range logins {
 		isPlain := jmxWord.MatchString(l.Username) && jmxWord.MatchString(l.Password)
-		if isPlain && l.Username != tlschange.JMXAgentUser {
+		if isPlain && l.Username != nodeconfig.JMXAgentUser {
 			content += l.Username + " " + l.Password + "\n"
 		}
 	}
@@ -138,7 +138,7 @@ func (n *Node) whyNoJMXLogin() string {
 		return "its manifest sets up JMX"
 	case n.o.Instance.Command().LoginFile == "":
 		return "remove jmx.user and reload.command from agent.yaml, so that the agent can use the new login"
-	case !tlschange.FitsScript(file):
+	case !nodeconfig.FitsScript(file):
 		return "cassandra-env.sh cannot name " + file + ", so put a plain path first in store_roots of agent.yaml"
 	case noFolder != nil:
 		return "create the folder " + filepath.Dir(file) + " for the agent's user"

@@ -20,7 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	shared "github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
@@ -211,10 +211,10 @@ func TestTheAgentShowsItsCertificateWhileTheRunningPortRequiresIt(t *testing.T) 
 	cassandratest.Write(t, store, leaf, ca.Root)
 
 	port := &tls.Config{Certificates: []tls.Certificate{*leaf.TLS()}, ClientAuth: tls.RequireAnyClientCert, MinVersion: tls.VersionTLS12}
-	a := newAsked(t, &cqltest.Server{TLS: port}, tlschange.NoLogins)
+	a := newAsked(t, &cqltest.Server{TLS: port}, nodeconfig.NoLogins)
 	a.o.Clock = clockwork.NewRealClock()
 	a.inst.Stores, a.inst.Client = []*cassandra.Store{store}, cassandra.Section{Enabled: true, ClientAuth: "false"}
-	a.inst.Loaded = &tlschange.Settings{Authenticator: tlschange.NoLogins, Client: tlschange.Client{Enabled: true, ClientAuth: "true"}}
+	a.inst.Loaded = &nodeconfig.Settings{Authenticator: nodeconfig.NoLogins, Client: nodeconfig.Client{Enabled: true, ClientAuth: "true"}}
 
 	conn, err := a.openCQL(t.Context(), a.inst)
 	if err != nil {

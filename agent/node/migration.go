@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
@@ -99,7 +99,7 @@ func (n *Node) runsWithStep(isUp bool) bool {
 	case n.inst == nil:
 		return false
 	}
-	return tlschange.Same(n.inst.Settings(), step.Want)
+	return nodeconfig.Same(n.inst.Settings(), step.Want)
 }
 
 // unusableStores says why Cassandra must not be restarted with the stores that are on disk, or "".
@@ -153,7 +153,7 @@ func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agen
 	if err != nil {
 		c = &agentv1.LinkCheck{Unseen: clip.Bytes(err.Error(), 500)}
 	}
-	c.Look, c.UsesDefaultRole = look, n.o.Instance.CQL.Username == tlschange.DefaultRole
+	c.Look, c.UsesDefaultRole = look, n.o.Instance.CQL.Username == nodeconfig.DefaultRole
 	c.Watches = t.Watch
 	if t.Handshake {
 		n.dialPeers(ctx, inst, n.peers(ctx, inst), c)

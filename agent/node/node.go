@@ -47,7 +47,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/state"
 	"github.com/cassandra-security-manager/csm/agent/watch"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Protocol is the version of the agent's protocol that this agent speaks.
@@ -555,7 +555,7 @@ func (n *Node) agentFacts() *agentv1.AgentFacts {
 	hold, _ := install.Held(n.o.Config.HoldFile)
 	machine := n.o.Machine()
 	own := n.own()
-	return &agentv1.AgentFacts{Version: cli.Version, Protocol: Protocol, Os: runtime.GOOS, Arch: runtime.GOARCH, Machine: machine[:],
+	return &agentv1.AgentFacts{Version: term.Version, Protocol: Protocol, Os: runtime.GOOS, Arch: runtime.GOARCH, Machine: machine[:],
 		GenerationCounter: n.folder.Counter(), Mode: n.mode(), Clock: timestamppb.New(n.o.Clock.Now()), Hold: hold,
 		Choice: &agentv1.ControllerChoice{Region: own.Region, Source: string(own.Source)}}
 }

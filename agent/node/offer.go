@@ -11,7 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
@@ -61,7 +61,7 @@ func (n *Node) offered(ctx context.Context, inst *cassandra.Instance, t *agentv1
 		return own, nil // these controllers issue none, and the port may not check clients
 	}
 	signer := t.Authority
-	if inst != nil && inst.PeerTrust() != tlschange.NoPeerCA { // each port then has its own CA
+	if inst != nil && inst.PeerTrust() != nodeconfig.NoPeerCA { // each port then has its own CA
 		signer += " " + t.GetPort().GetKind().String()
 	}
 	if c := n.offers.get(signer, n.now()); c != nil {

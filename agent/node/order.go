@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/agent/company"
+	"github.com/cassandra-security-manager/csm/agent/externalca"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -23,7 +23,7 @@ import (
 // minOrderedLife is the least remaining lifetime with which the certificate of another CA is installed.
 const minOrderedLife = 10 * time.Minute
 
-func (n *Node) companyFile() company.File { return company.In(n.folder.Dir()) }
+func (n *Node) companyFile() externalca.File { return externalca.In(n.folder.Dir()) }
 
 // saveServedRoots keeps the target's roots of other CAs, so that the agent can verify its CQL port without a controller.
 func (n *Node) saveServedRoots() {
@@ -32,7 +32,7 @@ func (n *Node) saveServedRoots() {
 	n.mu.Unlock()
 
 	err := n.companyFile().AddRoots(roots)
-	if errors.Is(err, company.ErrDamaged) {
+	if errors.Is(err, externalca.ErrDamaged) {
 		n.log.Error("the keys of open orders are lost; the agent sets their file aside, and orders again", "error", err)
 		err = cmp.Or(n.companyFile().SetAside(), n.companyFile().AddRoots(roots))
 	}
@@ -74,7 +74,7 @@ func (n *Node) orderedKey(s *cassandra.Store, sum []byte) (crypto.Signer, error)
 // installedKey returns nil if the keystore has another key, or cannot be read. The store's facts report that.
 func installedKey(s *cassandra.Store, sum []byte) crypto.Signer {
 	installed, err := install.Certificate(s)
-	if err != nil || !bytes.Equal(company.KeySum(installed.Leaf.PublicKey), sum) {
+	if err != nil || !bytes.Equal(externalca.KeySum(installed.Leaf.PublicKey), sum) {
 		return nil
 	}
 	key, _ := installed.PrivateKey.(crypto.Signer)
@@ -90,7 +90,7 @@ func (n *Node) hasLostOrderKey(s *cassandra.Store) bool {
 		if err != nil || bytes.Equal(fingerprint(chain[0].Raw), n.factsOf(s.Name).LeafSha256) {
 			return false
 		}
-		sum = company.KeySum(chain[0].PublicKey)
+		sum = externalca.KeySum(chain[0].PublicKey)
 	}
 
 	key, err := n.orderedKey(s, sum)
@@ -147,7 +147,7 @@ func (n *Node) useOrdered(ctx context.Context, s *cassandra.Store, t *agentv1.St
 	if err != nil {
 		return err
 	}
-	key, err := n.orderedKey(s, company.KeySum(chain[0].PublicKey))
+	key, err := n.orderedKey(s, externalca.KeySum(chain[0].PublicKey))
 	if err != nil {
 		return err
 	}

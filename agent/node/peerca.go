@@ -12,8 +12,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/peerca"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
@@ -21,7 +21,7 @@ import (
 // anchorsOf returns what a store must trust. A peer store gets the peer CAs of its claim.
 func (n *Node) anchorsOf(s *cassandra.Store) ([]*x509.Certificate, error) {
 	roots, err := n.anchors()
-	if err != nil || s.PeerTrust() == tlschange.NoPeerCA {
+	if err != nil || s.PeerTrust() == nodeconfig.NoPeerCA {
 		return roots, err
 	}
 
@@ -36,7 +36,7 @@ func (n *Node) anchorsOf(s *cassandra.Store) ([]*x509.Certificate, error) {
 	switch {
 	case len(peers) == 0:
 		return nil, fault.New(fault.Stale, "no-target", "the controller sent no peer CA")
-	case s.PeerTrust() == tlschange.OnlyPeerCA:
+	case s.PeerTrust() == nodeconfig.OnlyPeerCA:
 		return peers, nil
 	}
 	return append(roots, peers...), nil
@@ -56,7 +56,7 @@ func (n *Node) withdrawnFrom(s *cassandra.Store) [][32]byte {
 // removeUnusedPeerStores follows a finished step of a migration. Nothing renews such a store, and it would bring back a retired CA.
 func (n *Node) removeUnusedPeerStores() {
 	keystore, truststore := n.inst.OrdinaryFiles()
-	for t := tlschange.AcceptPeerCA; t <= tlschange.OnlyPeerCA; t++ {
+	for t := nodeconfig.AcceptPeerCA; t <= nodeconfig.OnlyPeerCA; t++ {
 		state := filepath.Dir(n.installer.Record(n.site(&cassandra.Store{Name: t.Store()})))
 		if _, err := os.Stat(state); err != nil || t == n.inst.PeerTrust() {
 			continue

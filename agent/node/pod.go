@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -61,7 +61,7 @@ func (n *Node) tidyPod() {
 	case n.whyHeld() != nil:
 	case !n.presence.Normal(): // the pod may still go back to its earlier manifest
 	case len(n.guard.Lacking()) > 0: // a repaired file may name the earlier stores
-	case tlschange.Same(n.inst.Loaded, n.inst.Settings()):
+	case nodeconfig.Same(n.inst.Loaded, n.inst.Settings()):
 		n.removeUnusedPeerStores()
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
@@ -140,7 +140,7 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 		Local: local(inst), Certificate: cert, Now: n.now}
 	copy(q.ExpectLeaf[:], t.LeafSha256)
 	q.Roots, _ = certificate.ParseAll(roots)
-	if foreign || inst != nil && inst.PeerTrust() != tlschange.NoPeerCA { // the ring may use another CA, so trust what this node's Cassandra trusts
+	if foreign || inst != nil && inst.PeerTrust() != nodeconfig.NoPeerCA { // the ring may use another CA, so trust what this node's Cassandra trusts
 		q.Roots = append(q.Roots, install.Trusted(storeFor(inst, t.GetPort().GetKind()))...)
 	}
 	var companyRoots []*x509.Certificate

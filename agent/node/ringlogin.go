@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/lease"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -81,7 +81,7 @@ func (l *ringLogin) openByCertificate(ctx context.Context, inst *cassandra.Insta
 func noLogin(inst *cassandra.Instance) error {
 	const ownLogin = "add cql: {username: ..., password: file:/etc/csm/cql.password} to the instance in agent.yaml"
 
-	if tlschange.KeepsLogins(inst.Authenticator, inst.Process.Version) {
+	if nodeconfig.KeepsLogins(inst.Authenticator, inst.Process.Version) {
 		return fault.New(fault.Refused, "cql-no-login", "Cassandra requires a login (%.100s), and agent.yaml has none", inst.Authenticator).
 			Do(ownLogin)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // note keeps a decision for the status and logs it when it is a new one.
@@ -36,7 +36,7 @@ func (n *Node) noteNext(store string) {
 }
 
 func (n *Node) status() nodestatus.Status {
-	s := nodestatus.Status{Instance: n.o.Instance.StateName(), Config: n.o.Instance.Config, Version: cli.Version,
+	s := nodestatus.Status{Instance: n.o.Instance.StateName(), Config: n.o.Instance.Config, Version: term.Version,
 		Mode: decide.ModeWord(n.mode()), Copied: n.folder.Copied(),
 		Running: !n.presence.Down(), Unreported: len(n.folder.Reports())}
 	if id := n.folder.Identity(); id != nil {

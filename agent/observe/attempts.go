@@ -5,8 +5,8 @@ import (
 	"context"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
@@ -17,21 +17,21 @@ func (n Node) Attempt(ctx context.Context, r Result, name string) *agentv1.Acces
 	switch {
 	case r.internode.Time.IsZero() || r.cql.Time.IsZero() || r.Sockets != Sockets(n.Instance):
 		detail = "its ports have not been examined yet"
-	case name == tlschange.TryPlaintext || name == tlschange.TryNoCertificate:
+	case name == nodeconfig.TryPlaintext || name == nodeconfig.TryNoCertificate:
 		detail = cmp.Or(whyOpen("CQL", r.cql.Result, name), whyOpen("internode", r.internode.Result, name))
 	case n.Login == nil:
 		detail = "cql.off is set in agent.yaml"
-	case name == tlschange.TryNoLogin:
+	case name == nodeconfig.TryNoLogin:
 		detail = n.tryLogin(ctx, r.cql.Result, "").whyNotRefused()
-	case name == tlschange.TryDefaultPassword:
-		detail = n.tryLogin(ctx, r.cql.Result, tlschange.DefaultRole).whyNotRefused()
+	case name == nodeconfig.TryDefaultPassword:
+		detail = n.tryLogin(ctx, r.cql.Result, nodeconfig.DefaultRole).whyNotRefused()
 	}
 	return &agentv1.AccessAttempt{Name: name, Refused: detail == "", Detail: clip.Bytes(detail, 500)}
 }
 
 // whyOpen returns "" if the probe of a port shows that it refused the attempt.
 func whyOpen(port string, r probe.Result, attempt string) string {
-	if r.Encryption == probe.TLS && (attempt == tlschange.TryPlaintext || r.ClientAuth == "required") {
+	if r.Encryption == probe.TLS && (attempt == nodeconfig.TryPlaintext || r.ClientAuth == "required") {
 		return ""
 	}
 	return "the " + port + " port: " + cmp.Or(r.Problem, "accepted")

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 func TestAnAuditLogThatNodetoolHasFilteredIsLost(t *testing.T) {
@@ -28,7 +28,7 @@ func TestAnAuditLogThatNodetoolHasFilteredIsLost(t *testing.T) {
 			return cassandra.AuditOptions{Filters: test.live}, nil
 		}
 
-		if got := r.Try(t.Context(), tlschange.AuditLogOn); got != test.want {
+		if got := r.Try(t.Context(), nodeconfig.AuditLogOn); got != test.want {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}

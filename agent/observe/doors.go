@@ -16,9 +16,9 @@ import (
 	proof "github.com/cassandra-security-manager/csm/agent/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/jmx"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/peerca"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -34,7 +34,7 @@ func (r *Round) tryOutsider(ctx context.Context) Outcome {
 		return proof.Probe(ctx, proof.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port, Local: port.Address, Certificate: c})
 	}
 
-	store := r.Store(tlschange.OnlyPeerCA.Store())
+	store := r.Store(nodeconfig.OnlyPeerCA.Store())
 	isOtherCA := func(c *x509.Certificate) bool { return peerca.RootOf(c) == nil }
 	if store == nil || store.Dormant || slices.ContainsFunc(install.Trusted(store), isOtherCA) {
 		return lost
@@ -86,7 +86,7 @@ func judgeRefusal(answer proof.Result) Outcome {
 func (r *Round) tryKeyExchange(ctx context.Context) Outcome {
 	for _, port := range []cassandra.Port{r.InternodePort(), r.CQLPort()} {
 		switch p := r.probe(ctx, port); {
-		case tlschange.ResistsQuantum(p.KeyExchange):
+		case nodeconfig.ResistsQuantum(p.KeyExchange):
 		case p.KeyExchange != "" || p.Encryption == probe.Plaintext:
 			return lost
 		default:

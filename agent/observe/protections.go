@@ -10,8 +10,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -43,27 +43,27 @@ type Round struct {
 // Try tries one protection.
 func (r *Round) Try(ctx context.Context, protection string) Outcome {
 	switch protection {
-	case tlschange.InternodeTLS:
+	case nodeconfig.InternodeTLS:
 		return judgeEncryption(r.probe(ctx, r.InternodePort()))
-	case tlschange.InternodeCertificates:
+	case nodeconfig.InternodeCertificates:
 		return judgeClientAuth(r.probe(ctx, r.InternodePort()))
-	case tlschange.ClientTLS:
+	case nodeconfig.ClientTLS:
 		return judgeEncryption(r.probe(ctx, r.CQLPort()))
-	case tlschange.ClientCertificates:
+	case nodeconfig.ClientCertificates:
 		return judgeClientAuth(r.probe(ctx, r.CQLPort()))
-	case tlschange.NodesOnly:
+	case nodeconfig.NodesOnly:
 		return r.tryOutsider(ctx)
-	case tlschange.Endpoints:
+	case nodeconfig.Endpoints:
 		return r.tryOtherAddress(ctx)
-	case tlschange.JMXLogin:
+	case nodeconfig.JMXLogin:
 		return r.tryLocalJMX(ctx)
-	case tlschange.RestorePort: // sstableloader reads the file, and the protection internode-tls tries the port
+	case nodeconfig.RestorePort: // sstableloader reads the file, and the protection internode-tls tries the port
 		return keptIf(r.OtherPorts.LegacyInternode == r.InternodePort().Port)
-	case tlschange.JMXClosed:
+	case nodeconfig.JMXClosed:
 		return r.tryJMX(ctx)
-	case tlschange.PostQuantum:
+	case nodeconfig.PostQuantum:
 		return r.tryKeyExchange(ctx)
-	case tlschange.AuditLogOn:
+	case nodeconfig.AuditLogOn:
 		return r.askAuditLog(ctx)
 	}
 
@@ -72,13 +72,13 @@ func (r *Round) Try(ctx context.Context, protection string) Outcome {
 		return Outcome{Detail: "cql.off is set in agent.yaml"}
 	case r.Examined.cql.Time.IsZero():
 		return Outcome{Detail: "the CQL port has not been examined yet"}
-	case protection == tlschange.LoginsRequired:
+	case protection == nodeconfig.LoginsRequired:
 		return r.tryLogin(ctx, r.Examined.cql.Result, "")
-	case protection == tlschange.NoDefaultPassword:
-		return r.tryLogin(ctx, r.Examined.cql.Result, tlschange.DefaultRole)
-	case protection == tlschange.PermissionsChecked:
+	case protection == nodeconfig.NoDefaultPassword:
+		return r.tryLogin(ctx, r.Examined.cql.Result, nodeconfig.DefaultRole)
+	case protection == nodeconfig.PermissionsChecked:
 		return r.tryForbiddenQuery(ctx)
-	case protection == tlschange.LocalLogins:
+	case protection == nodeconfig.LocalLogins:
 		return r.askAuthReads(ctx)
 	}
 	return Outcome{Detail: "this agent does not know how to try it"}
@@ -146,7 +146,7 @@ func (n Node) tryLogin(ctx context.Context, port probe.Result, role string) Outc
 	answer, answered := errors.AsType[*cql.Error](err)
 
 	switch {
-	case fault.HasReason(err, "cql-no-login"), refused && role == "", answered && tlschange.RefusesLogin(answer.Message),
+	case fault.HasReason(err, "cql-no-login"), refused && role == "", answered && nodeconfig.RefusesLogin(answer.Message),
 		byCertificate && (err == nil || refused):
 		return kept
 	case err != nil:
@@ -174,7 +174,7 @@ func (r *Round) tryForbiddenQuery(ctx context.Context) Outcome {
 		return kept
 	case err != nil:
 		return Outcome{Detail: err.Error()}
-	case r.Examined.settings["authorizer"] == tlschange.NoPermissions:
+	case r.Examined.settings["authorizer"] == nodeconfig.NoPermissions:
 		return lost
 	}
 	return Outcome{Detail: "the agent's role may read system_auth, so no query of it is refused"}

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
@@ -30,13 +30,13 @@ type lastAttempt struct {
 // Due returns the required protections to try now. It leaves out those that an agent cannot try.
 func (s Schedule) Due(required []string, now time.Time, all bool) []string {
 	return slices.DeleteFunc(slices.Clone(required), func(name string) bool {
-		return tlschange.ProtectionNamed(name).TryEvery == 0 || !all && now.Before(s[name].next)
+		return nodeconfig.ProtectionNamed(name).TryEvery == 0 || !all && now.Before(s[name].next)
 	})
 }
 
 // Record notes an attempt at now. Silence does not end a loss, or a busy node would resolve its own page.
 func (s Schedule) Record(name string, o Outcome, now time.Time) {
-	last, interval := s[name], tlschange.ProtectionNamed(name).TryEvery
+	last, interval := s[name], nodeconfig.ProtectionNamed(name).TryEvery
 	if o == kept || o == lost || last.proof.GetResult() != lost.Result {
 		last.proof = &agentv1.ProtectionProof{Name: name, Result: o.Result, Time: timestamppb.New(now), Detail: clip.Bytes(o.Detail, 190)}
 	}

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestADayOfAttemptsIsBounded(t *testing.T) {
@@ -14,10 +14,10 @@ func TestADayOfAttemptsIsBounded(t *testing.T) {
 		outcome Outcome
 		want    int
 	}{
-		{tlschange.InternodeTLS, kept, 4},
-		{tlschange.InternodeTLS, Outcome{Detail: "timeout"}, 16},
-		{tlschange.NoDefaultPassword, kept, 720},
-		{tlschange.RoleReplicas, kept, 0},
+		{nodeconfig.InternodeTLS, kept, 4},
+		{nodeconfig.InternodeTLS, Outcome{Detail: "timeout"}, 16},
+		{nodeconfig.NoDefaultPassword, kept, 720},
+		{nodeconfig.RoleReplicas, kept, 0},
 	} {
 		s, got := Schedule{}, 0
 		for now := time.Unix(0, 0); now.Unix() < 86400; now = now.Add(5 * time.Second) {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
@@ -20,7 +20,7 @@ func isScriptMark(option string) bool { return strings.HasPrefix(option, "-XX:Co
 // path of StartedEnvFile, which it updates.
 func (l *launch) followEnvFile(ctx context.Context, path, startedFile string) error {
 	script, _ := os.ReadFile(path) // a node need not have one
-	lines, args := tlschange.JVMOfScript(string(script)), tlschange.JVM{}.Args(l.Args)
+	lines, args := nodeconfig.JVMOfScript(string(script)), nodeconfig.JVM{}.Args(l.Args)
 	if len(script) == 0 || !slices.ContainsFunc(args, isScriptMark) {
 		l.Args = lines.Args(args)
 		return nil
@@ -42,7 +42,7 @@ func (l *launch) followEnvFile(ctx context.Context, path, startedFile string) er
 // evaluate returns the options that a cassandra-env.sh in the folder conf adds to JVM_OPTS, without the lines that
 // JVM.Args applies.
 func (l launch) evaluate(ctx context.Context, script []byte, conf string) ([]string, error) {
-	kept := tlschange.JVM{JMXLogin: tlschange.JVMOfScript(string(script)).JMXLogin}
+	kept := nodeconfig.JVM{JMXLogin: nodeconfig.JVMOfScript(string(script)).JMXLogin}
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-s")
 	cmd.Stdin = strings.NewReader("{ JVM_OPTS=\n" + kept.Script(string(script)) + "} >&2 </dev/null\nprintf %s \"$JVM_OPTS\"\n")
 	cmd.Dir, cmd.Stderr = l.Dir, os.Stderr

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 func TestARestartFollowsTheJMXLoginThereAndBack(t *testing.T) {
@@ -16,24 +16,24 @@ JVM_OPTS="$JVM_OPTS -Dcom.sun.management.jmxremote.authenticate=false"
 	first := []string{"java", "-XX:CompileCommandFile=/dev/null", "-Dcassandra.jmx.remote.port=7199",
 		"-Dcom.sun.management.jmxremote.authenticate=false", "Daemon"}
 	dir, l := t.TempDir(), launch{Args: first}
-	follow := func(want tlschange.JVM) {
+	follow := func(want nodeconfig.JVM) {
 		t.Helper()
-		script := filepath.Join(dir, tlschange.EnvFile)
+		script := filepath.Join(dir, nodeconfig.EnvFile)
 		must(t, os.WriteFile(script, []byte(want.ScriptFor(stock, "/tls")), 0o600))
 		must(t, l.followEnvFile(t.Context(), script, filepath.Join(dir, StartedEnvFile)))
 
-		if got := tlschange.JVMOfArgs(l.Args); got != want {
+		if got := nodeconfig.JVMOfArgs(l.Args); got != want {
 			t.Fatalf("got %+v from %q, want %+v", got, l.Args, want)
 		}
 	}
 
-	follow(tlschange.JVM{GuardJMX: true})
-	follow(tlschange.JVM{GuardJMX: true, JMXLogin: true})
+	follow(nodeconfig.JVM{GuardJMX: true})
+	follow(nodeconfig.JVM{GuardJMX: true, JMXLogin: true})
 	if !slices.Contains(l.Args, first[2]) {
 		t.Errorf("got %q, want the remote port again", l.Args)
 	}
 
-	follow(tlschange.JVM{})
+	follow(nodeconfig.JVM{})
 	if !slices.Equal(l.Args, first) {
 		t.Errorf("the way back: got %q, want %q", l.Args, first)
 	}

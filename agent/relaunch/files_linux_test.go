@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const (
@@ -18,7 +18,7 @@ const (
 func adding(options string) string { return `JVM_OPTS="$JVM_OPTS ` + mark + " " + options + "\"\n" }
 
 func TestACommandLineFollowsItsScript(t *testing.T) {
-	guard := tlschange.JVM{GuardJMX: true}
+	guard := nodeconfig.JVM{GuardJMX: true}
 	for name, c := range map[string]struct {
 		args    string
 		scripts []string
@@ -41,7 +41,7 @@ func TestACommandLineFollowsItsScript(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := launch{Args: strings.Fields("java " + c.args + " -cp jars Daemon"), Dir: t.TempDir()}
-			path := filepath.Join(l.Dir, tlschange.EnvFile)
+			path := filepath.Join(l.Dir, nodeconfig.EnvFile)
 			for _, script := range c.scripts {
 				must(t, os.WriteFile(path, []byte(script), 0o644))
 				must(t, l.followEnvFile(t.Context(), path, filepath.Join(l.Dir, StartedEnvFile)))

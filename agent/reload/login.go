@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // Current returns the command with the address and the login that JMX has now.
@@ -51,6 +51,6 @@ func (c Command) withLogin() Command {
 		return c
 	}
 
-	c.Args = append([]string{"-u", tlschange.JMXAgentUser, "-pwf", c.LoginFile}, c.Args...)
+	c.Args = append([]string{"-u", nodeconfig.JMXAgentUser, "-pwf", c.LoginFile}, c.Args...)
 	return c
 }

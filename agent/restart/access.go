@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
@@ -16,20 +16,20 @@ const wayBackSuffix = ".csm-way-back"
 
 // guardAccess lets the controllers turn off logins, permissions and the audit log only if this helper turned them on.
 // data is the present content of the file at path.
-func (s Site) guardAccess(path string, data []byte, want tlschange.Settings) error {
+func (s Site) guardAccess(path string, data []byte, want nodeconfig.Settings) error {
 	inst, err := s.Read.Parse(s.Config, data)
 	if err != nil || inst.Settings() == nil {
 		return nil // only a restore gets here, and it must be able to replace a broken file
 	}
 	have, record := *inst.Settings(), path+wayBackSuffix
-	if tlschange.Opens(have, want) {
-		if first, found := readWayBack(path); !found || tlschange.Opens(first, want) {
+	if nodeconfig.Opens(have, want) {
+		if first, found := readWayBack(path); !found || nodeconfig.Opens(first, want) {
 			return fault.New(fault.Refused, "helper-refused",
 				"the agent turns off logins, permissions or the audit log only if %s shows that it turned them on", record).
 				Do("edit cassandra.yaml yourself, then run `csm migration resume --reason ...`")
 		}
 	}
-	if !tlschange.Opens(want, have) {
+	if !nodeconfig.Opens(want, have) {
 		return nil
 	}
 	saved, _ := json.Marshal(have) // cannot fail for strings and booleans
@@ -39,15 +39,15 @@ func (s Site) guardAccess(path string, data []byte, want tlschange.Settings) err
 	return nil
 }
 
-func readWayBack(path string) (first tlschange.Settings, found bool) {
+func readWayBack(path string) (first nodeconfig.Settings, found bool) {
 	saved, err := readFile(path + wayBackSuffix)
 	found = err == nil && json.Unmarshal(saved, &first) == nil && first.Access.Known()
 	return first, found
 }
 
 // endWayBack removes the record once the file is back at it. Otherwise it would cover logins that an operator turns on later.
-func endWayBack(path string, now tlschange.Settings) error {
-	if first, found := readWayBack(path); found && now.Access.Known() && !tlschange.Opens(now, first) {
+func endWayBack(path string, now nodeconfig.Settings) error {
+	if first, found := readWayBack(path); found && now.Access.Known() && !nodeconfig.Opens(now, first) {
 		return unwritable(os.Remove(path+wayBackSuffix), path+wayBackSuffix)
 	}
 	return nil

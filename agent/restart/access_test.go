@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 func TestTheHelperTurnsOffOnlyWhatItTurnedOn(t *testing.T) {
@@ -17,8 +17,8 @@ func TestTheHelperTurnsOffOnlyWhatItTurnedOn(t *testing.T) {
 		n := newNode(t, "listen_address: 127.0.0.1\n"+yaml, "")
 		open := *n.look().Settings()
 		secured := open
-		secured.Authenticator, secured.Access = tlschange.Passwords, tlschange.Access{Authorizer: tlschange.Permissions, AuditLog: true}
-		for _, want := range []tlschange.Settings{secured, open, secured} {
+		secured.Authenticator, secured.Access = nodeconfig.Passwords, nodeconfig.Access{Authorizer: nodeconfig.Permissions, AuditLog: true}
+		for _, want := range []nodeconfig.Settings{secured, open, secured} {
 			if n.must(n.EditFrom(t.Context(), restart.Recall{}, want, password)); *n.look().Settings() != want {
 				t.Fatalf("want %+v in\n%s", want, n.yaml())
 			}
@@ -50,16 +50,16 @@ func TestOnlyANewAuditLogWithoutARetentionGetsDailyFiles(t *testing.T) {
 
 func TestTheWayBackOutlastsLaterRunsAndTheirRollbacks(t *testing.T) {
 	n := newNode(t, "listen_address: 127.0.0.1\nauthenticator: AllowAllAuthenticator\n", "")
-	n.writeBeside(tlschange.EnvFile, "")
+	n.writeBeside(nodeconfig.EnvFile, "")
 	open := *n.look().Settings()
 	logins := open
-	logins.Authenticator = tlschange.Passwords
+	logins.Authenticator = nodeconfig.Passwords
 	audited := logins
 	audited.Access.AuditLog = true
 	hybrid := audited
 	hybrid.JVM.PostQuantum = true
 
-	for i, want := range []tlschange.Settings{logins, audited, hybrid, audited, logins, open} {
+	for i, want := range []nodeconfig.Settings{logins, audited, hybrid, audited, logins, open} {
 		if err := n.EditFrom(t.Context(), restart.Recall{}, want, password); err != nil {
 			t.Fatalf("edit %d: got %v, want no error", i, err)
 		}

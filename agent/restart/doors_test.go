@@ -9,17 +9,17 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 func TestTheCQLPortKeepsItsStoreOnTheWayToThePeerCAAndBack(t *testing.T) {
 	const script = "# the operator's options\n"
 	n := newNode(t, "listen_address: 127.0.0.1\n", "")
 	n.must(os.WriteFile(n.look().EnvFile(), []byte(script), 0o644))
-	want := n.look().Settings().After(tlschange.Require, false)
+	want := n.look().Settings().After(nodeconfig.Require, false)
 
-	for _, step := range []tlschange.PeerTrust{3, 2, 1, 0, 1, 2, 3, 0} {
-		want.Internode.Peers, want.JVM = step, tlschange.JVM{GuardJMX: step > 1, PostQuantum: step > 2}
+	for _, step := range []nodeconfig.PeerTrust{3, 2, 1, 0, 1, 2, 3, 0} {
+		want.Internode.Peers, want.JVM = step, nodeconfig.JVM{GuardJMX: step > 1, PostQuantum: step > 2}
 		n.must(n.EditFrom(t.Context(), restart.Recall{}, want, password))
 		if got := *n.look().Settings(); got != want {
 			t.Fatalf("got %+v, want %+v", got, want)
@@ -41,15 +41,15 @@ func TestTheCQLPortKeepsItsStoreOnTheWayToThePeerCAAndBack(t *testing.T) {
 
 func TestStoresKeepTheirPasswordWhenTLSReturnsAfterARollback(t *testing.T) {
 	const laterPassword = "ZYXWVUTSRQPONMLKJIHGFEDCBA"
-	for name, c := range map[string]struct{ first, second tlschange.PeerTrust }{
-		"without the peer CA": {tlschange.OnlyPeerCA, tlschange.NoPeerCA},
-		"with the peer CA":    {tlschange.NoPeerCA, tlschange.OnlyPeerCA},
-		"as before":           {tlschange.OnlyPeerCA, tlschange.OnlyPeerCA},
+	for name, c := range map[string]struct{ first, second nodeconfig.PeerTrust }{
+		"without the peer CA": {nodeconfig.OnlyPeerCA, nodeconfig.NoPeerCA},
+		"with the peer CA":    {nodeconfig.NoPeerCA, nodeconfig.OnlyPeerCA},
+		"as before":           {nodeconfig.OnlyPeerCA, nodeconfig.OnlyPeerCA},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t, head, "")
 			plain := *n.look().Settings()
-			secured := plain.After(tlschange.Require, false)
+			secured := plain.After(nodeconfig.Require, false)
 
 			secured.Internode.Peers = c.first
 			n.must(n.EditFrom(t.Context(), restart.Recall{}, secured, password))
@@ -93,8 +93,8 @@ func TestAStoreInUseIsNeverCalledUnused(t *testing.T) {
 	n := newNode(t, head, "")
 	keystore, truststore := n.StoreFolder+"/client-keystore.p12", n.StoreFolder+"/client-truststore.p12"
 	yaml := head + "server_encryption_options:\n  internode_encryption: all\n  store_type: PKCS12\n" +
-		"  keystore: " + tlschange.Quote(keystore) + "\n  keystore_password: secret1\n" +
-		"  truststore: " + tlschange.Quote(truststore) + "\n  truststore_password: secret1\n"
+		"  keystore: " + nodeconfig.Quote(keystore) + "\n  keystore_password: secret1\n" +
+		"  truststore: " + nodeconfig.Quote(truststore) + "\n  truststore_password: secret1\n"
 	n.must(os.WriteFile(n.Config, []byte(yaml), 0o640), os.WriteFile(keystore, []byte("in use"), 0o600))
 	n.look()
 
@@ -109,7 +109,7 @@ func nodeWithTLS(t *testing.T, more string) *node {
 	n := newNode(t, head, "")
 	yaml := head + "server_encryption_options:\n  internode_encryption: all\n  optional: false\n  keystore_password: secret1\n" +
 		"  truststore: TRUST\n  truststore_password: secret1\n" + more
-	paths := strings.NewReplacer("KEYS", tlschange.Quote(n.StoreFolder+"/k"), "TRUST", tlschange.Quote(n.StoreFolder+"/t"))
+	paths := strings.NewReplacer("KEYS", nodeconfig.Quote(n.StoreFolder+"/k"), "TRUST", nodeconfig.Quote(n.StoreFolder+"/t"))
 	n.must(os.WriteFile(n.Config, []byte(paths.Replace(yaml)), 0o640))
 	return n
 }
@@ -121,7 +121,7 @@ func TestTheOutboundKeystoreFollowsTheKeystore(t *testing.T) {
 		t.Errorf("got the obstacle %q, want none", got)
 	}
 
-	for _, step := range []tlschange.PeerTrust{1, 2, 3, 0, 3, 2, 1, 0} {
+	for _, step := range []nodeconfig.PeerTrust{1, 2, 3, 0, 3, 2, 1, 0} {
 		want.Internode.Peers = step
 		n.must(n.EditFrom(t.Context(), restart.Recall{}, want, password))
 		if got := strings.Count(n.yaml(), step.File(n.StoreFolder + "/k")[len(n.StoreFolder):]+`"`); got != 2 {

@@ -7,14 +7,14 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/peerca"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // paths returns the files that a node chooses for a migration.
-func (s Site) paths(inst *cassandra.Instance) tlschange.Paths {
-	p := tlschange.Paths{StoreFolder: s.StoreFolder}
+func (s Site) paths(inst *cassandra.Instance) nodeconfig.Paths {
+	p := nodeconfig.Paths{StoreFolder: s.StoreFolder}
 	p.Keystore, p.Truststore = inst.OrdinaryFiles()
 	if store := inst.UnnamedClientTrust(); store != nil {
 		p.ClientTruststore = store.TruststorePath
@@ -24,7 +24,7 @@ func (s Site) paths(inst *cassandra.Instance) tlschange.Paths {
 
 // edited returns cassandra.yaml with the wanted settings. password protects new stores. It reads the result as Cassandra
 // would, and refuses it unless it has those settings and the agent can create its stores.
-func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]byte, error) {
+func (s Site) edited(data []byte, want nodeconfig.Settings, password string) ([]byte, error) {
 	inst, err := s.Read.Parse(s.Config, data)
 	if err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]b
 	if have == nil {
 		return nil, notEditable("a TLS section is not understood")
 	}
-	if err := tlschange.Check(*have, want); err != nil {
+	if err := nodeconfig.Check(*have, want); err != nil {
 		return nil, err
 	}
 	switch plain, err := withoutOverrides(data, inst, want); {
@@ -44,7 +44,7 @@ func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]b
 	}
 	want.JVM = have.JVM // those are in another file
 	out := data
-	changes := tlschange.Changes(*have, want, s.paths(inst))
+	changes := nodeconfig.Changes(*have, want, s.paths(inst))
 	if inst.HasOutboundKeystore() && have.Internode.AcceptsTLS() {
 		changes = peerca.WithOutboundKeystore(changes)
 	}
@@ -73,7 +73,7 @@ func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]b
 	if err != nil {
 		return nil, err
 	}
-	if !tlschange.Same(after.Settings(), &want) {
+	if !nodeconfig.Same(after.Settings(), &want) {
 		return nil, notEditable("Cassandra would compute other settings from the edited file")
 	}
 	for _, f := range after.Findings {
@@ -85,7 +85,7 @@ func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]b
 }
 
 // withoutOverrides removes the options that would take a wanted protection away again.
-func withoutOverrides(data []byte, inst *cassandra.Instance, want tlschange.Settings) (_ []byte, err error) {
+func withoutOverrides(data []byte, inst *cassandra.Instance, want nodeconfig.Settings) (_ []byte, err error) {
 	for _, o := range inst.Overrides() {
 		if isWanted, _ := want.Has(o.Protection); isWanted && err == nil {
 			data, err = yamledit.Set(data, o.Section, o.Key, "")
@@ -95,13 +95,13 @@ func withoutOverrides(data []byte, inst *cassandra.Instance, want tlschange.Sett
 }
 
 // withoutUnusedKeys removes the keys that would keep Cassandra from using the new stores of a section that had no TLS.
-func (s Site) withoutUnusedKeys(data []byte, inst *cassandra.Instance, want tlschange.Settings) ([]byte, error) {
-	for _, c := range tlschange.Changes(*inst.Settings(), want, s.paths(inst)) {
+func (s Site) withoutUnusedKeys(data []byte, inst *cassandra.Instance, want nodeconfig.Settings) ([]byte, error) {
+	for _, c := range nodeconfig.Changes(*inst.Settings(), want, s.paths(inst)) {
 		if c.Key != "keystore" || c.From != "" {
 			continue
 		}
 		section, keys := &inst.Client, []string{}
-		if c.Section == tlschange.InternodeSection {
+		if c.Section == nodeconfig.InternodeSection {
 			section, keys = &inst.Internode, []string{"outbound_keystore", "outbound_keystore_password", "outbound_keystore_password_file"}
 		}
 		if section.UsesPEMFiles() {
@@ -122,12 +122,12 @@ func (s Site) withoutUnusedKeys(data []byte, inst *cassandra.Instance, want tlsc
 }
 
 // passwordFor returns the YAML value of a password key, or "" to leave the key alone. A file that exists keeps its password.
-func passwordFor(inst *cassandra.Instance, before, after []byte, c tlschange.KeyChange, fresh string) string {
-	if store := inst.UnnamedClientTrust(); store != nil && c.Section == tlschange.ClientSection {
+func passwordFor(inst *cassandra.Instance, before, after []byte, c nodeconfig.KeyChange, fresh string) string {
+	if store := inst.UnnamedClientTrust(); store != nil && c.Section == nodeconfig.ClientSection {
 		if store.TruststorePassword == nil {
 			return ""
 		}
-		return tlschange.Quote(string(store.TruststorePassword))
+		return nodeconfig.Quote(string(store.TruststorePassword))
 	}
 	file := strings.TrimSuffix(c.Key, "_password")
 	path := yamledit.Get(after, c.Section, file)
@@ -136,15 +136,15 @@ func passwordFor(inst *cassandra.Instance, before, after []byte, c tlschange.Key
 	}
 
 	// After a rollback, the sections still name their stores. A peer store has the password of the store that it is named after.
-	_, ordinary := tlschange.SplitPeerFile(path)
-	for _, section := range []string{tlschange.ClientSection, tlschange.InternodeSection} {
-		_, named := tlschange.SplitPeerFile(yamledit.Get(before, section, file))
+	_, ordinary := nodeconfig.SplitPeerFile(path)
+	for _, section := range []string{nodeconfig.ClientSection, nodeconfig.InternodeSection} {
+		_, named := nodeconfig.SplitPeerFile(yamledit.Get(before, section, file))
 		password := yamledit.Get(before, section, c.Key)
 		if named == ordinary && password != "" {
-			return tlschange.Quote(password)
+			return nodeconfig.Quote(password)
 		}
 	}
-	return tlschange.Quote(fresh)
+	return nodeconfig.Quote(fresh)
 }
 
 func notEditable(why string) error {

@@ -9,25 +9,25 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/relaunch"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 const jmxRecordText = "CSM keeps JMX closed on this node. It needs no line in cassandra-env.sh for that.\n"
 
-func (s Site) envFile() string { return filepath.Join(filepath.Dir(s.Config), tlschange.EnvFile) }
+func (s Site) envFile() string { return filepath.Join(filepath.Dir(s.Config), nodeconfig.EnvFile) }
 
 // An envState is what CSM has put into and beside cassandra-env.sh.
 type envState struct {
-	lines     tlschange.JVM
+	lines     nodeconfig.JVM
 	jmxRecord bool
 }
 
 // envFor returns the state that gives the wanted options. ownJMX is true if JMX is closed without CSM's line.
-func (s Site) envFor(want tlschange.JVM, ownJMX bool) envState {
+func (s Site) envFor(want nodeconfig.JVM, ownJMX bool) envState {
 	e := envState{want, want.GuardJMX && ownJMX}
 	if e.jmxRecord {
-		e.lines.GuardJMX = tlschange.JVMOfScript(s.envScript()).GuardJMX // a line that works stays
+		e.lines.GuardJMX = nodeconfig.JVMOfScript(s.envScript()).GuardJMX // a line that works stays
 	}
 	return e
 }
@@ -45,7 +45,7 @@ func (s Site) writeEnv(e envState) error {
 
 // editEnv adds or removes CSM's own lines in cassandra-env.sh. They are constants and a path of agent.yaml, so a request
 // cannot put a command there.
-func (s Site) editEnv(want tlschange.JVM) error {
+func (s Site) editEnv(want nodeconfig.JVM) error {
 	if want.IsIn(s.envScript()) {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (s Site) setJMXRecord(want bool) error {
 		return err
 	}
 
-	path := filepath.Join(folder, tlschange.EnvFile+cassandra.JMXRecordSuffix)
+	path := filepath.Join(folder, nodeconfig.EnvFile+cassandra.JMXRecordSuffix)
 	if !want {
 		return unwritable(os.Remove(path), path)
 	}

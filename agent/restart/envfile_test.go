@@ -11,7 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/relaunch"
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const (
@@ -31,8 +31,8 @@ fi
 )
 
 var (
-	jmxGuarded = tlschange.JVM{GuardJMX: true}
-	onlyJMX    = []string{tlschange.JMXClosed}
+	jmxGuarded = nodeconfig.JVM{GuardJMX: true}
+	onlyJMX    = []string{nodeconfig.JMXClosed}
 )
 
 func (n *node) writeBeside(name, text string) {
@@ -40,7 +40,7 @@ func (n *node) writeBeside(name, text string) {
 }
 
 func (n *node) script() string {
-	data, err := os.ReadFile(filepath.Join(n.dir, tlschange.EnvFile))
+	data, err := os.ReadFile(filepath.Join(n.dir, nodeconfig.EnvFile))
 	n.must(err)
 	return string(data)
 }
@@ -57,12 +57,12 @@ func (n *node) runsWith(options string) {
 }
 
 func (n *node) guardJMX() {
-	n.must(n.runner.Repair(n.t.Context(), onlyJMX, tlschange.Settings{JVM: jmxGuarded}), n.runner.SaveKeys(onlyJMX))
+	n.must(n.runner.Repair(n.t.Context(), onlyJMX, nodeconfig.Settings{JVM: jmxGuarded}), n.runner.SaveKeys(onlyJMX))
 }
 
 func nodeWithScript(t *testing.T, script, options string) *node {
 	n := newNode(t, head, "")
-	n.writeBeside(tlschange.EnvFile, script)
+	n.writeBeside(nodeconfig.EnvFile, script)
 	n.runsWith(options)
 	return n
 }
@@ -103,8 +103,8 @@ func TestTheScriptGetsTheLineForJMXOnlyIfItIsNeeded(t *testing.T) {
 
 func TestJMXThatOpensWithoutTheLineIsNoticedAndRepaired(t *testing.T) {
 	for name, open := range map[string]func(*node){
-		"a new line":      func(n *node) { n.writeBeside(tlschange.EnvFile, packagedScript+"JVM_OPTS="+remoteJMX+"\n") },
-		"no login":        func(n *node) { n.writeBeside(tlschange.EnvFile, strings.ReplaceAll(packagedScript, "true", "false")) },
+		"a new line":      func(n *node) { n.writeBeside(nodeconfig.EnvFile, packagedScript+"JVM_OPTS="+remoteJMX+"\n") },
+		"no login":        func(n *node) { n.writeBeside(nodeconfig.EnvFile, strings.ReplaceAll(packagedScript, "true", "false")) },
 		"an options file": func(n *node) { n.writeBeside("jvm17-server.options", remoteJMX+"\n") },
 		"the environment": func(n *node) { n.runsWith(remoteJMX) },
 	} {
@@ -134,7 +134,7 @@ func TestAPackageMayReplaceAScriptWhoseLineWasNotNeeded(t *testing.T) {
 		n.must(n.runner.SaveKeys(onlyJMX), n.runner.ShareKeys(t.Context()))
 
 		n.runsWith("")
-		n.writeBeside(tlschange.EnvFile, packagedScript)
+		n.writeBeside(nodeconfig.EnvFile, packagedScript)
 		if got := !n.look().Settings().JVM.GuardJMX; got != needed {
 			t.Errorf("%s: got a weaker file %t, want %t", options, got, needed)
 		}
@@ -148,10 +148,10 @@ func TestAPackageMayReplaceAScriptWhoseLineWasNotNeeded(t *testing.T) {
 
 func TestAScriptThatCannotBeReplacedIsKnownBeforehand(t *testing.T) {
 	n := newNode(t, head, "")
-	n.must(os.Mkdir(filepath.Join(n.dir, tlschange.EnvFile), 0o755))
+	n.must(os.Mkdir(filepath.Join(n.dir, nodeconfig.EnvFile), 0o755))
 
 	n.runner.CheckWrite(t.Context(), n.view.Now)
-	if got := n.runner.WhyNoEnvEdit(); !strings.Contains(got, tlschange.EnvFile) {
+	if got := n.runner.WhyNoEnvEdit(); !strings.Contains(got, nodeconfig.EnvFile) {
 		t.Errorf("got %q, want a problem with the script", got)
 	}
 }
@@ -161,8 +161,8 @@ func TestTheScriptOfTheRunningCassandraIsKeptForTheHook(t *testing.T) {
 	n.startCassandra("2")
 
 	later := n.process.Started.Add(time.Hour)
-	n.writeBeside(tlschange.EnvFile, "edited")
-	n.must(os.Chtimes(filepath.Join(n.dir, tlschange.EnvFile), later, later))
+	n.writeBeside(nodeconfig.EnvFile, "edited")
+	n.must(os.Chtimes(filepath.Join(n.dir, nodeconfig.EnvFile), later, later))
 	n.look()
 
 	if got, err := os.ReadFile(filepath.Join(n.dir, relaunch.StartedEnvFile)); string(got) != packagedScript {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
@@ -45,8 +45,8 @@ func (r *Runner) checkForeignFiles(fresh, used []*cassandra.Store, knowsPassword
 
 // withPeerStores adds the store that takes the place of each ordinary one if the cluster gets a peer CA.
 func withPeerStores(stores []*cassandra.Store) []*cassandra.Store {
-	const peers = tlschange.OnlyPeerCA
-	if slices.ContainsFunc(stores, func(s *cassandra.Store) bool { return s.PeerTrust() != tlschange.NoPeerCA }) {
+	const peers = nodeconfig.OnlyPeerCA
+	if slices.ContainsFunc(stores, func(s *cassandra.Store) bool { return s.PeerTrust() != nodeconfig.NoPeerCA }) {
 		return stores
 	}
 
@@ -72,7 +72,7 @@ func unusedFiles(s *cassandra.Store, used []*cassandra.Store) (files []string) {
 // whyBreaking says why a node does not work with the files of a store, or returns "". Whether the other nodes trust them is
 // for the handshakes before the second pass to show.
 func (r *Runner) whyBreaking(s *cassandra.Store, knowsPasswords bool) string {
-	if s.PeerTrust() != tlschange.NoPeerCA {
+	if s.PeerTrust() != nodeconfig.NoPeerCA {
 		return s.KeystorePath + " must come from this cluster's peer CA"
 	}
 
@@ -166,7 +166,7 @@ func (r *Runner) checkNewStores(file *cassandra.Instance) error {
 }
 
 // checkEdit refuses an edit that names stores with which a crashed Cassandra would not come back. The helper reports other faults.
-func (r *Runner) checkEdit(want tlschange.Settings) error {
+func (r *Runner) checkEdit(want nodeconfig.Settings) error {
 	data, have, err := r.readConfig()
 	if err != nil || have.Internode.AcceptsTLS() && have.Client.AcceptsTLS() {
 		return nil //nolint:nilerr // the helper reports it

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
@@ -32,8 +32,8 @@ func newForeignNode(t *testing.T, ca *cassandratest.CA) foreignNode {
 	n.writeStores()
 
 	n.writeYAML(head + "client_encryption_options:\n  enabled: false\n  optional: false\n" +
-		"  keystore: " + tlschange.Quote(n.store.KeystorePath) + "\n  keystore_password: secret1\n" +
-		"  truststore: " + tlschange.Quote(n.store.TruststorePath) + "\n  truststore_password: secret1\n")
+		"  keystore: " + nodeconfig.Quote(n.store.KeystorePath) + "\n  keystore_password: secret1\n" +
+		"  truststore: " + nodeconfig.Quote(n.store.TruststorePath) + "\n  truststore_password: secret1\n")
 	n.runner.HasInstalled = func(string) bool { return false }
 	return n
 }
@@ -90,7 +90,7 @@ func TestThePlanAndTheStepRefuseOnlyStoresThatWouldBreakTheNode(t *testing.T) {
 			n.runner.Now = func() time.Time { return time.Now().AddDate(50, 0, 0) }
 		}, "expired on"},
 		"beside a peer store": {func(n foreignNode) {
-			n.must(os.WriteFile(tlschange.OnlyPeerCA.File(n.store.KeystorePath), nil, 0o600))
+			n.must(os.WriteFile(nodeconfig.OnlyPeerCA.File(n.store.KeystorePath), nil, 0o600))
 		}, "must come from this cluster's peer CA"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -153,6 +153,6 @@ func TestALaterPassDoesNotJudgeTheStoresInService(t *testing.T) {
 
 	n.writeStores(ofCSM)
 	n.view.Target.Step, n.view.Target.RestartUntil = 8, nil
-	n.view.Target.Settings = new(n.look().Settings().After(tlschange.Encrypt, false)).Proto()
+	n.view.Target.Settings = new(n.look().Settings().After(nodeconfig.Encrypt, false)).Proto()
 	n.expect("READY", "")
 }

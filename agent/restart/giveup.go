@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // giveUp undoes the step's edit of cassandra.yaml. If the hook took the node down, it calls the hook once more.
 func (r *Runner) giveUp(ctx context.Context, v View, why string) (changedFile bool) {
 	s := &r.Step
 	s.Phase, s.Detail = failed, why
-	if !r.Site.ManageYAML || s.Want == nil || s.Before == nil || tlschange.Same(s.Before, s.Want) {
+	if !r.Site.ManageYAML || s.Want == nil || s.Before == nil || nodeconfig.Same(s.Before, s.Want) {
 		return false
 	}
 
@@ -46,7 +46,7 @@ func (r *Runner) wouldStopLastNode(v View) bool {
 	return v.PeersDown != nil && v.PeersDown()
 }
 
-func (r *Runner) restore(ctx context.Context, how func(context.Context, tlschange.Settings) error) error {
+func (r *Runner) restore(ctx context.Context, how func(context.Context, nodeconfig.Settings) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), helperFor)
 	defer cancel()
 	return how(ctx, *r.Step.Before)
@@ -85,7 +85,7 @@ func (r *Runner) awaitRestored(ctx context.Context, v View) (changedFile bool) {
 		return false
 	case err != nil:
 		s.Detail += ", but the restart with it failed too: " + describe(err)
-	case v.Up && tlschange.Same(r.running(), s.Before):
+	case v.Up && nodeconfig.Same(r.running(), s.Before):
 		s.Detail += ", and Cassandra runs with it"
 	case r.isOverdue(v) && r.isStarting(v):
 		s.Detail += ", and Cassandra is still starting with it"

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/helper"
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -59,7 +59,7 @@ func TestEachRequestNeedsItsPermissionAndItsInstance(t *testing.T) {
 	n := newNode(t, head, "")
 	bare := n.Site
 	bare.ManageYAML, bare.Hook = false, ""
-	first := n.look().Settings().After(tlschange.Accept, false)
+	first := n.look().Settings().After(nodeconfig.Accept, false)
 
 	for _, do := range []string{"edit", "remember", "check", "check-env", "restore", "restart"} {
 		request := map[string]any{"do": do, "instance": n.Config, "settings": first, "password": password}
@@ -144,15 +144,15 @@ func TestTheHelperKeepsWhatWasOnBeforeItsFirstEdit(t *testing.T) {
 	n.must(n.EditFrom(t.Context(), restart.Recall{}, audited, password))
 
 	open := audited
-	open.Authenticator = tlschange.NoLogins
+	open.Authenticator = nodeconfig.NoLogins
 	expectReason(t, "the operator's logins", n.EditFrom(t.Context(), restart.Recall{}, open, password), "helper-refused")
 }
 
 func TestAnEditThatClosesNothingOpensNoWayBack(t *testing.T) {
 	n := newNode(t, withoutLogins, "")
 	open := *n.look().Settings()
-	open.Access = tlschange.Access{} // as in a migration to TLS, whose edits never remove the record
-	open = open.After(tlschange.Accept, false)
+	open.Access = nodeconfig.Access{} // as in a migration to TLS, whose edits never remove the record
+	open = open.After(nodeconfig.Accept, false)
 	n.must(n.EditFrom(t.Context(), restart.Recall{}, open, password))
 
 	n.writeYAML(n.yaml() + "authenticator: PasswordAuthenticator\n")
@@ -162,7 +162,7 @@ func TestAnEditThatClosesNothingOpensNoWayBack(t *testing.T) {
 func TestAnEditMustGiveTheWantedSettings(t *testing.T) {
 	n := newNode(t, head, "")
 	impossible := *n.look().Settings()
-	impossible.Internode.Peers = tlschange.OnlyPeerCA
+	impossible.Internode.Peers = nodeconfig.OnlyPeerCA
 	expectReason(t, "a peer CA without TLS", n.EditFrom(t.Context(), restart.Recall{}, impossible, password), "yaml-not-editable")
 
 	n.writeYAML(head + unknownMode)

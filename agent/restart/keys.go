@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // SecurityKeys are the security options of a cassandra.yaml as YAML values, by section and key. The section "" is the top level.
@@ -17,7 +17,7 @@ type SecurityKeys map[string]map[string]string
 
 func securityKeys(data []byte) (SecurityKeys, error) {
 	sections, kept := []string{""}, []string{}
-	for _, p := range tlschange.AllProtections {
+	for _, p := range nodeconfig.AllProtections {
 		if !slices.Contains(sections, p.Section) {
 			sections = append(sections, p.Section)
 		}
@@ -51,7 +51,7 @@ func (k SecurityKeys) Digest() string {
 }
 
 // recall returns data with the saved keys of each protection that want has and the file lacks. have are the settings of data.
-func (k SecurityKeys) recall(data []byte, have, want tlschange.Settings) ([]byte, error) {
+func (k SecurityKeys) recall(data []byte, have, want nodeconfig.Settings) ([]byte, error) {
 	if k == nil {
 		return data, nil
 	}
@@ -61,7 +61,7 @@ func (k SecurityKeys) recall(data []byte, have, want tlschange.Settings) ([]byte
 	}
 
 	for _, name := range have.Lacks(want.Protections()) {
-		p := tlschange.ProtectionNamed(name)
+		p := nodeconfig.ProtectionNamed(name)
 		if data, err = k.write(data, p.Section, k.sectionKeys(p.Section, have, present)); err != nil {
 			return nil, err
 		}
@@ -73,8 +73,8 @@ func (k SecurityKeys) recall(data []byte, have, want tlschange.Settings) ([]byte
 }
 
 // sectionKeys selects all keys of a section that is turned off. A section that is still on keeps the stores that it names.
-func (k SecurityKeys) sectionKeys(section string, have tlschange.Settings, present SecurityKeys) (keys []string) {
-	on := map[string]bool{tlschange.InternodeSection: have.Internode.Mode != "none", tlschange.ClientSection: have.Client.Enabled}[section]
+func (k SecurityKeys) sectionKeys(section string, have nodeconfig.Settings, present SecurityKeys) (keys []string) {
+	on := map[string]bool{nodeconfig.InternodeSection: have.Internode.Mode != "none", nodeconfig.ClientSection: have.Client.Enabled}[section]
 
 	switch {
 	case section == "", len(k[section]) == 0:

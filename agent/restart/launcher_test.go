@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/procfs/procfstest"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 func TestTheOptionsOfCassandraAreNotTakenFromTheShellThatBecomesIt(t *testing.T) {
@@ -29,7 +29,7 @@ func TestTheOptionsOfCassandraAreNotTakenFromTheShellThatBecomesIt(t *testing.T)
 		n.runner.Observe(inst)
 	}
 
-	if got := tlschange.FromProto(n.runner.Facts().Running); got == nil || got.JVM != jmxGuarded {
+	if got := nodeconfig.FromProto(n.runner.Facts().Running); got == nil || got.JVM != jmxGuarded {
 		t.Errorf("running settings: got %+v, want JMX guarded", got)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/medusa"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 func TestTheHelperEditsMedusasFileOnlyWithConsent(t *testing.T) {
@@ -53,7 +53,7 @@ func TestTheHelperEditsMedusasFileOnlyWithConsent(t *testing.T) {
 
 func TestMedusaFindsTheCQLPortOnceItHasTLS(t *testing.T) {
 	turnOnTLS := func(n *node) error {
-		return n.EditFrom(t.Context(), restart.Recall{}, n.look().Settings().After(tlschange.Require, false), password)
+		return n.EditFrom(t.Context(), restart.Recall{}, n.look().Settings().After(nodeconfig.Require, false), password)
 	}
 	give := func(lines medusa.Lines) func(*node) error {
 		return func(n *node) error { return n.EditMedusa(t.Context(), lines) }

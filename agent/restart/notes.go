@@ -10,12 +10,12 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // jmxNote is the name of the JMX record. All users may read it.
-const jmxNote = tlschange.EnvFile + cassandra.JMXRecordSuffix
+const jmxNote = nodeconfig.EnvFile + cassandra.JMXRecordSuffix
 
 // notes is the content of Site.Notes: a copy of the helper's lasting files beside cassandra.yaml.
 type notes struct {

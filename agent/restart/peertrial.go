@@ -4,7 +4,7 @@ import (
 	"crypto/rand"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -24,12 +24,12 @@ func (r *Runner) WhyNoPeerStores() string {
 
 func (r *Runner) tryPeerStores() error {
 	data, want, err := r.readConfig()
-	wouldMove := err == nil && want.Internode.AcceptsTLS() && want.Internode.Peers == tlschange.NoPeerCA
+	wouldMove := err == nil && want.Internode.AcceptsTLS() && want.Internode.Peers == nodeconfig.NoPeerCA
 	if !wouldMove {
 		return nil // check names an unreadable file, and tries the first stores
 	}
 
-	want.Internode.Peers = tlschange.OnlyPeerCA
+	want.Internode.Peers = nodeconfig.OnlyPeerCA
 	_, err = r.Site.edited(data, want, rand.Text())
 	if !r.Site.ManageYAML && !fault.HasReason(err, blockerCode) { // an operator can make any edit
 		return nil

@@ -10,13 +10,13 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/relaunch"
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func TestTheHelperServesWhatAgentYAMLAllows(t *testing.T) {
 	n := newNode(t, head, "")
-	n.writeBeside(tlschange.EnvFile, packagedScript)
+	n.writeBeside(nodeconfig.EnvFile, packagedScript)
 
 	for _, do := range []string{"remember", "check-env"} {
 		if err := n.ask(n.Site, nil, map[string]any{"do": do, "instance": n.Config}); err != nil {
@@ -75,7 +75,7 @@ func TestAnAgentThatMayNotEditAsksNoHelper(t *testing.T) {
 func TestAnEditThatChangesNothingKeepsTheCopyOfTheLastOne(t *testing.T) {
 	n := newNode(t, head, "")
 	before := *n.look().Settings()
-	want := before.After(tlschange.Accept, false)
+	want := before.After(nodeconfig.Accept, false)
 
 	for range 2 {
 		n.must(n.EditFrom(t.Context(), restart.Recall{}, want, password))
@@ -88,7 +88,7 @@ func TestAnEditThatChangesNothingKeepsTheWayBack(t *testing.T) {
 	n := newNode(t, "listen_address: 127.0.0.1\n", "")
 	open := *n.look().Settings()
 	closed := open
-	closed.Authenticator = tlschange.Passwords
+	closed.Authenticator = nodeconfig.Passwords
 	n.must(n.EditFrom(t.Context(), restart.Recall{}, closed, password))
 
 	n.writeYAML("listen_address: 127.0.0.1\n")
@@ -101,7 +101,7 @@ func TestAnEditThatChangesNothingKeepsTheWayBack(t *testing.T) {
 func TestNoCopyOfTheScriptIsKeptWithoutAHook(t *testing.T) {
 	n := newNode(t, head, "")
 	n.runner.Site.Hook = ""
-	n.writeBeside(tlschange.EnvFile, packagedScript)
+	n.writeBeside(nodeconfig.EnvFile, packagedScript)
 	n.runner.Dir = t.TempDir()
 
 	n.startCassandra("2")
@@ -112,7 +112,7 @@ func TestNoCopyOfTheScriptIsKeptWithoutAHook(t *testing.T) {
 
 func TestAnAgentThatMayEditRemovesAnUnusedOutboundKeystore(t *testing.T) {
 	n := newNode(t, head+"server_encryption_options:\n  internode_encryption: none\n  outbound_keystore: unused\n", "")
-	n.must(n.EditFrom(t.Context(), restart.Recall{}, n.look().Settings().After(tlschange.Accept, false), password))
+	n.must(n.EditFrom(t.Context(), restart.Recall{}, n.look().Settings().After(nodeconfig.Accept, false), password))
 
 	if got := n.yaml(); strings.Contains(got, "outbound_keystore") {
 		t.Errorf("got\n%s\nwant no outbound keystore", got)

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
@@ -65,7 +65,7 @@ func readKeys(path string) (keys SecurityKeys) {
 }
 
 // recalled returns data, the content of the file at path, with the helper's saved keys.
-func (s Site) recalled(path string, data []byte, want tlschange.Settings, from Recall) ([]byte, error) {
+func (s Site) recalled(path string, data []byte, want nodeconfig.Settings, from Recall) ([]byte, error) {
 	keys := readKeys(path + keysSuffix)
 	if keys.Digest() != from.Digest {
 		if !from.Needed {
@@ -82,13 +82,13 @@ func (s Site) recalled(path string, data []byte, want tlschange.Settings, from R
 	return keys.recall(data, have, want)
 }
 
-func (s Site) settingsOf(data []byte) (tlschange.Settings, error) {
+func (s Site) settingsOf(data []byte) (nodeconfig.Settings, error) {
 	inst, err := s.Read.Parse(s.Config, data)
 	if err != nil {
-		return tlschange.Settings{}, err
+		return nodeconfig.Settings{}, err
 	}
 	if inst.Settings() == nil {
-		return tlschange.Settings{}, notEditable("a TLS section is not understood")
+		return nodeconfig.Settings{}, notEditable("a TLS section is not understood")
 	}
 	return *inst.Settings(), nil
 }

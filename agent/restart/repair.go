@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
@@ -23,14 +23,14 @@ const keysFile = "protected-keys.json"
 // Keys returns the saved security options, or nil.
 func (r *Runner) Keys() SecurityKeys { return r.keys }
 
-func (r *Runner) readConfig() ([]byte, tlschange.Settings, error) {
+func (r *Runner) readConfig() ([]byte, nodeconfig.Settings, error) {
 	path, err := filepath.EvalSymlinks(r.Site.Config)
 	if err != nil {
-		return nil, tlschange.Settings{}, fault.Wrap(err, fault.NotFound, "no-cassandra-yaml", "cannot read %s", r.Site.Config)
+		return nil, nodeconfig.Settings{}, fault.Wrap(err, fault.NotFound, "no-cassandra-yaml", "cannot read %s", r.Site.Config)
 	}
 	data, err := readFile(path)
 	if err != nil {
-		return nil, tlschange.Settings{}, err
+		return nil, nodeconfig.Settings{}, err
 	}
 
 	settings, err := r.Site.settingsOf(data)
@@ -77,7 +77,7 @@ func (r *Runner) ShareKeys(ctx context.Context) error {
 }
 
 // raise returns cassandra.yaml with the saved keys, and the settings that give it the required protections.
-func (r *Runner) raise(required []string, model tlschange.Settings) (data []byte, want tlschange.Settings, err error) {
+func (r *Runner) raise(required []string, model nodeconfig.Settings) (data []byte, want nodeconfig.Settings, err error) {
 	data, have, err := r.readConfig()
 	if err == nil {
 		data, err = r.keys.recall(data, have, have.Raised(required, model))
@@ -100,11 +100,11 @@ func (r *Runner) raise(required []string, model tlschange.Settings) (data []byte
 
 func (r *Runner) isStoragePort(yaml []byte, port string) bool {
 	inst, err := r.Site.Read.Parse(r.Site.Config, yaml)
-	return err == nil && port == strconv.Itoa(int(inst.StoragePort)) && port != tlschange.Shipped().SSLStoragePort
+	return err == nil && port == strconv.Itoa(int(inst.StoragePort)) && port != nodeconfig.Shipped().SSLStoragePort
 }
 
 // Repaired returns what Repair would write.
-func (r *Runner) Repaired(required []string, model tlschange.Settings) ([]byte, error) {
+func (r *Runner) Repaired(required []string, model nodeconfig.Settings) ([]byte, error) {
 	data, want, err := r.raise(required, model)
 	if err != nil {
 		return nil, err
@@ -140,7 +140,7 @@ func (r *Runner) checkOwnStores(repaired []byte) error {
 }
 
 // Repair gives cassandra.yaml the required protections. The node's saved options take precedence over model.
-func (r *Runner) Repair(ctx context.Context, required []string, model tlschange.Settings) error {
+func (r *Runner) Repair(ctx context.Context, required []string, model nodeconfig.Settings) error {
 	_, want, err := r.raise(required, model)
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func (r *Runner) ForgetLoaded() {
 	_ = r.save() // logged
 }
 
-func (r *Runner) writeSettings(ctx context.Context, want tlschange.Settings) error {
+func (r *Runner) writeSettings(ctx context.Context, want nodeconfig.Settings) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), helperFor)
 	defer cancel()
 
@@ -175,7 +175,7 @@ func (r *Runner) writeSettings(ctx context.Context, want tlschange.Settings) err
 }
 
 // needsKeys reports whether an edit gives the node its own stores only if it starts from the saved keys.
-func (r *Runner) needsKeys(want tlschange.Settings, password string) bool {
+func (r *Runner) needsKeys(want nodeconfig.Settings, password string) bool {
 	data, have, err := r.readConfig()
 	if err != nil {
 		return false // the helper reports it

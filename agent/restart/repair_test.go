@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
-var onlyInternodeTLS = []string{tlschange.InternodeTLS}
+var onlyInternodeTLS = []string{nodeconfig.InternodeTLS}
 
 // protectedNode runs with the operator's own stores.
-func protectedNode(t *testing.T) (n *node, model tlschange.Settings) {
+func protectedNode(t *testing.T) (n *node, model nodeconfig.Settings) {
 	n = nodeWithTLS(t, "  keystore: KEYS\n")
 	n.startCassandra("2")
 	return n, *n.look().Settings()

@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -111,7 +111,7 @@ func (n *node) hookCalls() int {
 }
 
 func (n *node) firstPass() {
-	n.view.Target = &agentv1.MigrationTarget{Step: 7, Settings: new(n.look().Settings().After(tlschange.Accept, false)).Proto()}
+	n.view.Target = &agentv1.MigrationTarget{Step: 7, Settings: new(n.look().Settings().After(nodeconfig.Accept, false)).Proto()}
 }
 
 func (n *node) giveLeave() { n.view.Target.RestartUntil = timestamppb.New(n.view.Now.Add(time.Minute)) }
@@ -311,7 +311,7 @@ func TestEditsAndRestartsByHandAreNoticed(t *testing.T) {
 	n.startAgent()
 	n.firstPass()
 	n.expect("EDITING", "")
-	n.must(n.EditFrom(t.Context(), restart.Recall{}, *tlschange.FromProto(n.view.Target.Settings), password))
+	n.must(n.EditFrom(t.Context(), restart.Recall{}, *nodeconfig.FromProto(n.view.Target.Settings), password))
 	n.expect("READY", "")
 	n.startCassandra("2")
 	n.expect("RESTARTING", "")
@@ -329,7 +329,7 @@ func TestSettingsAreUnknownIfTheFileIsNewerThanTheProcess(t *testing.T) {
 func TestTheHelperDoesOnlyWhatLocalFilesAllow(t *testing.T) {
 	n := newNode(t, head, "")
 	plain := *n.look().Settings()
-	ask := func(site restart.Site, held error, do string, want tlschange.Settings, password string) error {
+	ask := func(site restart.Site, held error, do string, want nodeconfig.Settings, password string) error {
 		return n.ask(site, held, map[string]any{"do": do, "instance": n.Config, "settings": want, "password": password})
 	}
 	open, bare, first := plain, restart.Site{Config: n.Config}, plain.After(1, false)

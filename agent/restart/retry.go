@@ -3,7 +3,7 @@ package restart
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // wayOut ends the message of a node that fails its checks again. The end of a migration makes the agent forget its failed step.
@@ -30,7 +30,7 @@ func (r *Runner) newStep(v View) step {
 		return step{}
 	}
 
-	s := step{ID: t.Step, Phase: editing, Want: tlschange.FromProto(t.Settings), Force: t.Force, Copies: r.Site.keptCopies()}
+	s := step{ID: t.Step, Phase: editing, Want: nodeconfig.FromProto(t.Settings), Force: t.Force, Copies: r.Site.keptCopies()}
 	if r.inst != nil && r.inst.Settings() != nil {
 		s.Protections = r.inst.Settings().Protections()
 	}
@@ -41,7 +41,7 @@ func (r *Runner) newStep(v View) step {
 		return s
 	}
 
-	hasFile := s.Want == nil || r.inst != nil && tlschange.Same(r.inst.Settings(), s.Want)
+	hasFile := s.Want == nil || r.inst != nil && nodeconfig.Same(r.inst.Settings(), s.Want)
 	if last.LeftAlone && hasFile {
 		s = r.continued(*last, s.ID, v.Now)
 	}
@@ -59,7 +59,7 @@ func (r *Runner) awaitsRetry() bool {
 }
 
 func (s *step) hasGoalOf(other step) bool {
-	return s.Want == nil && other.Want == nil || tlschange.Same(s.Want, other.Want)
+	return s.Want == nil && other.Want == nil || nodeconfig.Same(s.Want, other.Want)
 }
 
 // checkRunning checks a Cassandra that already runs with the wanted settings, as if it had just restarted.

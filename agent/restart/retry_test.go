@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // resume gives the node its target again as a new step. In between, the node has none for a while, and its agent restarts.
@@ -28,7 +28,7 @@ func (n *node) resume() {
 }
 
 func (n *node) editByHand() {
-	n.must(n.EditFrom(n.t.Context(), restart.Recall{}, *tlschange.FromProto(n.view.Target.Settings), password))
+	n.must(n.EditFrom(n.t.Context(), restart.Recall{}, *nodeconfig.FromProto(n.view.Target.Settings), password))
 }
 
 // checkedNode has passed a self-check. Its agent edits cassandra.yaml only if manageYAML is true.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
@@ -53,9 +53,9 @@ type Options struct {
 // saved is the content of stateFile.
 type saved struct {
 	// Process is the last Cassandra that was seen, and Loaded the settings that it started with, if they are known.
-	Process string              `json:"process"`
-	Loaded  *tlschange.Settings `json:"loaded"`
-	Step    step                `json:"step"`
+	Process string               `json:"process"`
+	Loaded  *nodeconfig.Settings `json:"loaded"`
+	Step    step                 `json:"step"`
 	// Failed is the last step if it failed, until the next one begins or the migration ends.
 	Failed *step `json:"failed,omitempty"`
 }
@@ -144,7 +144,7 @@ func (r *Runner) Observe(inst *cassandra.Instance) {
 }
 
 // running returns the settings of the running Cassandra, or nil if there is none or they are not known.
-func (r *Runner) running() *tlschange.Settings {
+func (r *Runner) running() *nodeconfig.Settings {
 	if r.inst == nil || r.inst.Process.ID != r.Process {
 		return nil
 	}

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const withoutLogins = "listen_address: 127.0.0.1\n"
 
 func TestAPlainRestartNeverLoadsAWeakerFile(t *testing.T) {
-	for detail, required := range map[string][]string{"lacks logins": {tlschange.LoginsRequired}, "has lost logins": nil} {
+	for detail, required := range map[string][]string{"lacks logins": {nodeconfig.LoginsRequired}, "has lost logins": nil} {
 		n := newNode(t, head, "")
 		n.view.Target, n.view.Required = &agentv1.MigrationTarget{Step: 1, Force: true}, required
 		n.expect("READY", "")

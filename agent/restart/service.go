@@ -10,7 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // driversBackWithin is the longest wait for the drivers. Those for Java and Go retry a node at least once a minute by default.
@@ -72,7 +72,7 @@ func (r *Runner) hasNewCheck(v View) bool {
 // whyNamesFail says why Cassandra must not begin to verify endpoints yet, or returns "".
 func (r *Runner) whyNamesFail(v View) string {
 	s := &r.Step
-	verifies := func(x *tlschange.Settings) bool {
+	verifies := func(x *nodeconfig.Settings) bool {
 		return x != nil && x.Internode.VerifyEndpoints && x.Internode.Mode != "none"
 	}
 	begins := verifies(s.Want) && !verifies(r.running())

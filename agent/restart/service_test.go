@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 var (
@@ -131,7 +131,7 @@ func TestASingleNodeWaitsForTheDriversThatItCanList(t *testing.T) {
 func TestHostNamesAreTriedBeforeCassandraVerifiesThem(t *testing.T) {
 	n := newNode(t, "listen_address: localhost\n", "")
 	n.view.Check = func() {}
-	n.view.Target = &agentv1.MigrationTarget{Step: 7, Settings: new(n.look().Settings().After(tlschange.Encrypt, true)).Proto()}
+	n.view.Target = &agentv1.MigrationTarget{Step: 7, Settings: new(n.look().Settings().After(nodeconfig.Encrypt, true)).Proto()}
 	n.giveLeave()
 	n.expect("INSTALLING", "trying the host names")
 

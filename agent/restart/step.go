@@ -8,7 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const (
@@ -30,11 +30,11 @@ type step struct {
 	Phase  agentv1.StepPhase `json:"phase"`
 	Detail string            `json:"detail,omitempty"`
 	// Want is nil for a restart that changes no settings. Force asks for a restart even if Cassandra runs with Want.
-	Want  *tlschange.Settings `json:"want,omitempty"`
-	Force bool                `json:"force,omitempty"`
+	Want  *nodeconfig.Settings `json:"want,omitempty"`
+	Force bool                 `json:"force,omitempty"`
 	// Process is the Cassandra to be replaced, and Before its settings.
-	Process string              `json:"process,omitempty"`
-	Before  *tlschange.Settings `json:"before,omitempty"`
+	Process string               `json:"process,omitempty"`
+	Before  *nodeconfig.Settings `json:"before,omitempty"`
 	// Edited and Hooked are true once this step has edited the file, and called the hook.
 	Edited   bool      `json:"edited,omitempty"`
 	Hooked   bool      `json:"hooked,omitempty"`
@@ -157,13 +157,13 @@ func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
 		s.Before = cmp.Or(s.Before, r.inst.Settings())
 	}
 	s.Start = newStart(v.LogFile, s.Process)
-	if tlschange.Same(r.inst.Settings(), s.Want) {
+	if nodeconfig.Same(r.inst.Settings(), s.Want) {
 		v.Stores = r.whyStoresUnfit(v)
 	}
 
-	needsNoRestart := !s.Force && tlschange.Same(r.running(), s.Want) && v.Up
+	needsNoRestart := !s.Force && nodeconfig.Same(r.running(), s.Want) && v.Up
 	switch weakening := r.whyWeakening(v.Required); {
-	case s.Want != nil && !tlschange.Same(r.inst.Settings(), s.Want):
+	case s.Want != nil && !nodeconfig.Same(r.inst.Settings(), s.Want):
 		return r.edit(ctx, v)
 	case weakening != "":
 		s.Phase, s.Detail = failed, weakening
@@ -267,7 +267,7 @@ func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 		s.Detail = "Cassandra does not listen on all its ports"
 	case s.Want != nil && r.inst.Launch.Running != s.Want.JVM:
 		return r.giveUp(ctx, v, "Cassandra started without the options of cassandra-env.sh")
-	case s.Want != nil && !tlschange.Same(r.running(), s.Want):
+	case s.Want != nil && !nodeconfig.Same(r.running(), s.Want):
 		s.Phase, s.Detail = failed, "another program changed cassandra.yaml during the restart"
 		return false
 	default:

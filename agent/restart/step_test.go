@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 func TestAPreparedNodeRestartsOnlyIfNothingHoldsIt(t *testing.T) {
@@ -129,16 +129,16 @@ func TestNothingIsDecidedWhileTheHookRuns(t *testing.T) {
 
 func TestANodeThatRunsWithOtherSettingsIsNotBack(t *testing.T) {
 	for name, c := range map[string]struct {
-		want          func(*tlschange.Settings)
+		want          func(*nodeconfig.Settings)
 		before        func(*node)
 		phase, detail string
 	}{
-		"another cassandra.yaml": {func(*tlschange.Settings) {}, func(n *node) { n.writeYAML(head) }, "FAILED", "another program changed"},
-		"other options":          {func(s *tlschange.Settings) { s.JVM.PostQuantum = true }, func(*node) {}, "RESTORING", "without the options"},
+		"another cassandra.yaml": {func(*nodeconfig.Settings) {}, func(n *node) { n.writeYAML(head) }, "FAILED", "another program changed"},
+		"other options":          {func(s *nodeconfig.Settings) { s.JVM.PostQuantum = true }, func(*node) {}, "RESTORING", "without the options"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := nodeWithScript(t, packagedScript, localJMX)
-			want := n.look().Settings().After(tlschange.Accept, false)
+			want := n.look().Settings().After(nodeconfig.Accept, false)
 			c.want(&want)
 			n.view.Target = &agentv1.MigrationTarget{Step: 1, Settings: want.Proto()}
 			n.restartNow()

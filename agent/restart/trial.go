@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -30,8 +30,8 @@ type trial struct {
 }
 
 // tryPasses repeats the trial unless this file has passed it, because the edits parse it dozens of times.
-func (r *Runner) tryPasses(settings tlschange.Settings) trial {
-	if settings.After(tlschange.Require, false) == settings {
+func (r *Runner) tryPasses(settings nodeconfig.Settings) trial {
+	if settings.After(nodeconfig.Require, false) == settings {
 		return trial{}
 	}
 	data, err := os.ReadFile(r.Site.Config)
@@ -40,12 +40,12 @@ func (r *Runner) tryPasses(settings tlschange.Settings) trial {
 		return r.trial
 	}
 	if err == nil { // a step starts from the saved keys too
-		data, err = r.keys.recall(data, settings, settings.After(tlschange.Require, false))
+		data, err = r.keys.recall(data, settings, settings.After(nodeconfig.Require, false))
 	}
 	if err == nil {
 		settings, err = r.Site.settingsOf(data)
 	}
-	for pass := tlschange.Accept; pass <= tlschange.Require && err == nil; pass++ {
+	for pass := nodeconfig.Accept; pass <= nodeconfig.Require && err == nil; pass++ {
 		if next := settings.After(pass, false); next != settings {
 			data, err = r.Site.edited(data, next, r.trialPassword())
 		}

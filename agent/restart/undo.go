@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
@@ -30,7 +30,7 @@ const (
 )
 
 // editedSections are the sections in which an edit changes single keys.
-var editedSections = []string{tlschange.InternodeSection, tlschange.ClientSection, tlschange.AuditSection}
+var editedSections = []string{nodeconfig.InternodeSection, nodeconfig.ClientSection, nodeconfig.AuditSection}
 
 // An editRecord tells the helper's last edit from the edits that others have made since.
 type editRecord struct {
@@ -133,16 +133,16 @@ func (e *editRecord) undo(data []byte) (_ []byte, overwrites bool, err error) {
 }
 
 // Restore implements Host.
-func (s Site) Restore(_ context.Context, want tlschange.Settings) error {
+func (s Site) Restore(_ context.Context, want nodeconfig.Settings) error {
 	return s.restore(want, false)
 }
 
 // RestoreWhole implements Host.
-func (s Site) RestoreWhole(_ context.Context, want tlschange.Settings) error {
+func (s Site) RestoreWhole(_ context.Context, want nodeconfig.Settings) error {
 	return s.restore(want, true)
 }
 
-func (s Site) restore(want tlschange.Settings, whole bool) error {
+func (s Site) restore(want nodeconfig.Settings, whole bool) error {
 	path, err := resolve(s.Config)
 	if err != nil {
 		return err
@@ -156,7 +156,7 @@ func (s Site) restore(want tlschange.Settings, whole bool) error {
 		return err
 	}
 	settings, err := s.settingsOf(previous)
-	if err != nil || !tlschange.Same(&settings, &want) {
+	if err != nil || !nodeconfig.Same(&settings, &want) {
 		return fault.New(fault.Refused, "no-yaml-copy", "%s does not have the settings that Cassandra ran with", path+BackupSuffix).
 			Do("put the previous cassandra.yaml back yourself")
 	}
@@ -185,9 +185,9 @@ func (s Site) restore(want tlschange.Settings, whole bool) error {
 	})
 }
 
-func (s Site) hasSettings(data []byte, want tlschange.Settings) bool {
+func (s Site) hasSettings(data []byte, want nodeconfig.Settings) bool {
 	have, err := s.settingsOf(data)
-	return err == nil && tlschange.Same(&have, &want)
+	return err == nil && nodeconfig.Same(&have, &want)
 }
 
 // keepCopy writes data beside path, under a name that no earlier copy has.

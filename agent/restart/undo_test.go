@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const tuning = "concurrent_reads: 64 # tuned\n"
@@ -88,12 +88,12 @@ func TestAFailedHookUndoesOnlyTheAgentsKeys(t *testing.T) {
 func TestEveryPassIsUndoneBesideAnotherEdit(t *testing.T) {
 	n := newNode(t, withoutLogins+"audit_logging_options: {enabled: false}\n", "")
 	origin := *n.look().Settings()
-	secured := origin.After(tlschange.Require, true)
-	secured.Authenticator, secured.Access = tlschange.Passwords, tlschange.Access{Authorizer: tlschange.Permissions, AuditLog: true}
+	secured := origin.After(nodeconfig.Require, true)
+	secured.Authenticator, secured.Access = nodeconfig.Passwords, nodeconfig.Access{Authorizer: nodeconfig.Permissions, AuditLog: true}
 	nodesOnly := secured
-	nodesOnly.Internode.Peers = tlschange.AcceptPeerCA
+	nodesOnly.Internode.Peers = nodeconfig.AcceptPeerCA
 
-	for i, want := range []tlschange.Settings{origin.After(1, true), origin.After(2, true), secured, nodesOnly, origin} {
+	for i, want := range []nodeconfig.Settings{origin.After(1, true), origin.After(2, true), secured, nodesOnly, origin} {
 		before := *n.look().Settings()
 		n.must(n.EditFrom(t.Context(), restart.Recall{}, want, password))
 		n.writeYAML("# edited\n" + n.yaml())

@@ -23,9 +23,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/push/pushapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/impostor"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout/rolloutapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/rotationapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca/systemcaapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/hostnames"
@@ -71,7 +71,7 @@ func (s Services) systemDeps() systemapi.Deps {
 		Pin: s.SystemCA.Pin, LastBackup: s.Backups.NewestUsable, Stopping: s.drain.Stopping, AgentAddresses: s.agentAddresses,
 		CapToken: s.Logins.CapToken, Identity: s.Identity.Leaf, Rollouts: s.Rollouts, Rotations: s.Rotations,
 		BackupTarget: s.Backups.Target, SigningIssuers: s.Authorities.SigningIssuers, FindShares: datadir.Dir(s.Env.DataDir).Shares,
-		Migrations: migration.Migrations{Store: s.Env.Store, Log: s.Env.Log, Clock: s.Env.Clock}}
+		Migrations: securing.Migrations{Store: s.Env.Store, Log: s.Env.Log, Clock: s.Env.Clock}}
 }
 
 func (s Services) hostSecrets() feature.Feature {
@@ -270,7 +270,7 @@ func (s Services) historyMover() archivering.Mover {
 
 func (s Services) bundles() *lifecycle.Service {
 	return &lifecycle.Service{Env: s.Env, Database: s.Database, Fleet: s.Fleet, Authorities: s.Authorities, Issuance: s.Issuance,
-		Keyring: s.Keyring, Ledger: s.Ledger, GatewayProblem: gatewayapi.Problem(s.Env, s.Ledger), ReadSecured: migration.ReadSecured}
+		Keyring: s.Keyring, Ledger: s.Ledger, GatewayProblem: gatewayapi.Problem(s.Env, s.Ledger), ReadSecured: securing.ReadSecured}
 }
 
 func (s Services) offboarding() offboard.Service {

@@ -33,15 +33,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/pods/podsapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders/ordersapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers/peersapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/securingapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectionapi"
@@ -109,30 +109,30 @@ var features = []struct {
 	{state.Module{Name: "tracing"}, func(s Services) feature.Feature { return s.Traces.Feature() }},
 	{authority.Module(), Services.authority},
 	{rules.Module(), Services.rules},
-	{ledger.Module(authority.Issuers{}, sealing.Guard, rules.Guard(move.Guard), tenant.Guard, acme.Guard, outbox.Guard, holder.Guard),
+	{ledger.Module(authority.Issuers{}, sealing.Guard, rules.Guard(storeupdate.Guard), tenant.Guard, acme.Guard, outbox.Guard, holder.Guard),
 		Services.issuance},
 	{serverkeys.Module(), nil},
 	{acme.Module(), Services.acme},
-	{registry.Module(rollout.Gate{}, rotation.Guard(), migration.Gate{}), Services.fleet},
+	{registry.Module(rollout.Gate{}, rotation.Guard(), securing.Gate{}), Services.fleet},
 	{joining.Module(), nil},
 	{pods.Module(), func(s Services) feature.Feature { return podsapi.Feature(s.Env) }},
 	{gateway.Module(), Services.gateways},
 	{rollout.Module(), Services.rollout},
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{push.Module(), Services.push},
-	{migration.Module(), func(s Services) feature.Feature {
+	{securing.Module(), func(s Services) feature.Feature {
 		tryPorts := s.Database.ClosedPorts
 		if s.SkipsPortTrials {
 			tryPorts = nil
 		}
-		return migrationapi.Feature(s.Env, s.hostNames(), firstroles.Reader(s.Database), firstroles.Writer(s.Database), tryPorts)
+		return securingapi.Feature(s.Env, s.hostNames(), firstroles.Reader(s.Database), firstroles.Writer(s.Database), tryPorts)
 	}},
 	{state.Module{Name: "peers"}, func(s Services) feature.Feature { return peersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance) }},
 	{orders.Module(), func(s Services) feature.Feature {
 		return ordersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance, signer.Signers{Vault: s.Vault, Commands: s.Config.Signer.Commands})
 	}},
 	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env, s.Fleet) }},
-	{state.Module{Name: "causage"}, Services.caUsage},
+	{state.Module{Name: "cafinder"}, Services.caUsage},
 	{reopening.Module(), func(s Services) feature.Feature { return reopeningapi.Feature(s.Env) }},
 	{access.Module(access.DeleteAPIKeysOf, access.ByName(acme.ForgetApplication), offboard.EndApplication), Services.people},
 	{grace.Module(), nil},

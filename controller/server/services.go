@@ -40,14 +40,14 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
-	"github.com/cassandra-security-manager/csm/controller/server/causage"
+	"github.com/cassandra-security-manager/csm/controller/server/cafinder"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/ports"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/superseded"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Base is what a controller has before its state is open. Tests replace its clock and its folders.
@@ -115,7 +115,7 @@ type Services struct {
 	Relays        *relay.Relays
 	Expiries      *expiry.Catalog
 	// CAUsage knows what depends on each CA.
-	CAUsage *causage.Finder
+	CAUsage *cafinder.Finder
 	// AppCerts sums up the certificates of applications.
 	AppCerts *appcerts.Index
 
@@ -151,7 +151,7 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 		Directories: s.ldapDirectories(), DialControl: b.DialControl, Relay: s.Relays.Open})
 	s.apiPort = s.newAPIPort()
 	s.AppCerts = appcerts.New(store, b.Clock)
-	s.CAUsage = &causage.Finder{Env: s.Env, Config: b.Config, AppCerts: s.AppCerts}
+	s.CAUsage = &cafinder.Finder{Env: s.Env, Config: b.Config, AppCerts: s.AppCerts}
 	s.Expiries = &expiry.Catalog{Env: s.Env, People: s.People, Authorities: s.Authorities, APIPort: s.apiPort, Login: b.Config.Login,
 		UsedBy: s.CAUsage.Find, AppCerts: s.AppCerts, Ledger: s.Ledger, Files: b.Config.CertificateFiles()}
 	for _, wire := range []func(*Services) error{wireKeyHolders, wireArchive, wireBackups} {
@@ -219,7 +219,7 @@ func wireBackups(s *Services) error {
 	if o.Migrations, err = state.Numbers(s.modules); err != nil {
 		return err
 	}
-	o.Scratch, o.Controller, o.Version = s.Config.DataDir, s.Installation.Name, cli.Version
+	o.Scratch, o.Controller, o.Version = s.Config.DataDir, s.Installation.Name, term.Version
 	o.Jobs, o.Archive, o.ArchiveBucket = s.Env.Jobs, s.Archive, s.ArchiveBucket
 	o.Omits, o.KEKs, o.NewestKey = outsideState, s.Keyring.KEKStatuses, backup.ReadNewestKey
 	o.Keys, o.Quorum = s.Keyring, s.Quorum

@@ -9,7 +9,7 @@ import (
 	"os"
 
 	"github.com/cassandra-security-manager/csm/agent/cli"
-	shared "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
-func main() { os.Exit(shared.Main(cli.Root())) }
+func main() { os.Exit(term.Main(cli.Root())) }

@@ -2,8 +2,8 @@ package nodestatus
 
 import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/agent/company"
 	"github.com/cassandra-security-manager/csm/agent/config"
+	"github.com/cassandra-security-manager/csm/agent/externalca"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -14,7 +14,7 @@ import (
 func Reading(c config.Config, in config.Instance) cassandra.Options {
 	o := in.ReadOptions()
 	last, _, _ := ReadStatus(c.Folder(in)) // there is no status before the first run
-	o.LastWorkDir, o.Identity, o.Company = last.WorkDir, last.NodeIdentity, company.In(c.Folder(in))
+	o.LastWorkDir, o.Identity, o.Company = last.WorkDir, last.NodeIdentity, externalca.In(c.Folder(in))
 	return o
 }
 

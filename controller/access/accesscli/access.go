@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const (
@@ -74,15 +74,15 @@ func scopeText(scope string) string {
 	return "tenant " + tenant
 }
 
-func bindingsView(s *cli.Session, bindings []api.RoleBinding) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "SUBJECT"}, {Name: "ROLE"}, {Name: "SCOPE"}, {Name: "STATE",
+func bindingsView(s *cli.Session, bindings []api.RoleBinding) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "SUBJECT"}, {Name: "ROLE"}, {Name: "SCOPE"}, {Name: "STATE",
 		Style: cli.StateStyle},
 		{Name: "EXPIRES"}, {Name: "GRANTED", Wide: true}, {Name: "BY", Wide: true}}}
 	for _, b := range bindings {
 		t.Add(b.Subject, resource.Last(b.Role), scopeText(b.Scope), b.State, expiry(s, b.ExpireTime), s.Ago(b.CreateTime),
 			resource.ActorName(b.CreatedBy))
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func expiry(s *cli.Session, t time.Time) string {
@@ -125,7 +125,7 @@ func grant(a *cli.App) *cobra.Command {
 		if isCluster(scope) {
 			r = op.GrantClusterRole(scope, body)
 		}
-		return cli.PrintOutcome(s, r, func(s *cli.Session, b api.RoleBinding) ui.View {
+		return cli.PrintOutcome(s, r, func(s *cli.Session, b api.RoleBinding) term.View {
 			warnOfUnknownSource(s, b.Subject)
 			return bindingsView(s, []api.RoleBinding{b})
 		})

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // App returns the constructor of `csm app`. more are its subcommands from other features.
@@ -34,7 +34,7 @@ func listApps(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List applications; a developer sees only their own", Args: cobra.NoArgs,
 		Example: "  csm app list\n  csm app list -T - -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		columns := []ui.Column{{Name: "APPLICATION"}, {Name: "TENANT", Wide: s.Target.Tenant != "-"}, {Name: "OWNERS"},
+		columns := []term.Column{{Name: "APPLICATION"}, {Name: "TENANT", Wide: s.Target.Tenant != "-"}, {Name: "OWNERS"},
 			{Name: "NAMES"}, {Name: "CA"}, {Name: "DESCRIPTION", Wide: true}}
 		return cli.PrintList(s, op.ListApplications(s.TenantName()), columns, func(app api.Application) []string {
 			return []string{resource.Last(app.Name), resource.Segment(app.Name, "tenants"), strings.Join(app.Owners, ", "),
@@ -52,9 +52,9 @@ func getApp(a *cli.App) *cobra.Command {
 	})
 }
 
-func appView(s *cli.Session, app api.Application) ui.View {
+func appView(s *cli.Session, app api.Application) term.View {
 	s.Warn(app.Warnings)
-	var p ui.Pairs
+	var p term.Pairs
 	p.Add("application", "%s", app.Name)
 	p.Add("description", "%s", app.Description)
 	p.Add("owners", "%s", cli.Pick(strings.Join(app.Owners, ", "), "none"))
@@ -65,7 +65,7 @@ func appView(s *cli.Session, app api.Application) ui.View {
 	if app.AllowNodeNames != nil && *app.AllowNodeNames {
 		p.Add("names of nodes", "allowed")
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 // appFlags holds the values of the flags that define an application.

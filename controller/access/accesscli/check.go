@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const checkHelp = "RESOURCE is a full name, or a name below the current tenant such as clusters/prod-eu or applications/orders.\n" +
@@ -87,7 +87,7 @@ func canI(a *cli.App) *cobra.Command {
 			return err
 		}
 		object := map[string]any{"name": name, "allowed": r.Allowed, "within": append([]string{}, r.Within...)}
-		if err := s.Print(ui.View{Object: object, Prose: true, Text: verdict(r) + "\n"}); err != nil {
+		if err := s.Print(term.View{Object: object, Prose: true, Text: verdict(r) + "\n"}); err != nil {
 			return err
 		}
 		return exitUnless(r.Allowed)
@@ -130,7 +130,7 @@ func explain(a *cli.App) *cobra.Command {
 }
 
 func printExplanation(s *cli.Session, e api.AccessExplanation, raw json.RawMessage, permission, name string) error {
-	var p ui.Pairs
+	var p term.Pairs
 	p.Add("subject", "%s", e.Subject)
 	p.Add("permission", "%s on %s", permission, name)
 	p.Add("allowed", "%s", verdict(api.AccessResult{Allowed: e.Allowed, Within: e.Within}))
@@ -139,14 +139,14 @@ func printExplanation(s *cli.Session, e api.AccessExplanation, raw json.RawMessa
 	if len(e.Bindings) == 0 {
 		p.Add("bindings", "none")
 	}
-	if err := s.Print(ui.View{Object: raw, Pairs: p}); err != nil || s.Machine() || len(e.Bindings) == 0 {
+	if err := s.Print(term.View{Object: raw, Pairs: p}); err != nil || s.Machine() || len(e.Bindings) == 0 {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "ROLE"}, {Name: "SCOPE"}, {Name: "GRANTED TO"}, {Name: "ALLOWS"},
+	t := &term.Table{Columns: []term.Column{{Name: "ROLE"}, {Name: "SCOPE"}, {Name: "GRANTED TO"}, {Name: "ALLOWS"},
 		{Name: "REASON"}}}
 	for _, b := range e.Bindings {
 		t.Add(resource.Last(b.Role), scopeText(b.Scope), b.Subject, cli.YesNo(b.Allows), b.Reason)
 	}
 	fmt.Fprintln(s.Out)
-	return s.Print(ui.View{Table: t})
+	return s.Print(term.View{Table: t})
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Group returns the `csm user group` command.
@@ -23,12 +23,12 @@ func Group(a *cli.App) *cobra.Command {
 	return cli.Group("group", "Local groups of users", listGroups(a), changeGroup(a, add), changeGroup(a, remove))
 }
 
-func groupsView(_ *cli.Session, groups []api.Group) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "GROUP"}, {Name: "MEMBERS"}}}
+func groupsView(_ *cli.Session, groups []api.Group) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "GROUP"}, {Name: "MEMBERS"}}}
 	for _, g := range groups {
 		t.Add(g.Subject, strings.Join(g.Members, ", "))
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func listGroups(a *cli.App) *cobra.Command {

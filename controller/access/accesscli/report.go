@@ -6,8 +6,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func report(a *cli.App) *cobra.Command {
@@ -20,8 +20,8 @@ func report(a *cli.App) *cobra.Command {
 	})
 }
 
-func reportView(s *cli.Session, accounts []api.EffectiveRoles) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "SUBJECT"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ROLE"}, {Name: "SCOPE"},
+func reportView(s *cli.Session, accounts []api.EffectiveRoles) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "SUBJECT"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ROLE"}, {Name: "SCOPE"},
 		{Name: "THROUGH"}, {Name: "EXPIRES"}, {Name: "DISPLAY NAME", Wide: true}}}
 	for _, account := range accounts {
 		if len(account.Bindings) == 0 {
@@ -36,5 +36,5 @@ func reportView(s *cli.Session, accounts []api.EffectiveRoles) ui.View {
 				account.DisplayName)
 		}
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func definedBy(r api.Role) string {
@@ -56,7 +56,7 @@ func roleName(scope, arg string) string {
 func listRoles(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the roles that can be granted", Args: cobra.NoArgs,
 		Example: "  csm access role list"}
-	columns := []ui.Column{{Name: "ROLE"}, {Name: "DEFINED BY"}, {Name: "PERMISSIONS", Right: true}, {Name: "DESCRIPTION"}}
+	columns := []term.Column{{Name: "ROLE"}, {Name: "DEFINED BY"}, {Name: "PERMISSIONS", Right: true}, {Name: "DESCRIPTION"}}
 	return roleCommand(a, c, func(s *cli.Session, scope string, _ []string) error {
 		return cli.PrintList(s, op.ListTenantRoles(scope), columns, func(r api.Role) []string {
 			return []string{resource.Last(r.Name), definedBy(r), fmt.Sprint(len(r.Permissions) + len(r.OwnerPermissions)), r.Description}
@@ -72,14 +72,14 @@ func getRole(a *cli.App) *cobra.Command {
 	})
 }
 
-func roleView(_ *cli.Session, r api.Role) ui.View {
-	var p ui.Pairs
+func roleView(_ *cli.Session, r api.Role) term.View {
+	var p term.Pairs
 	p.Add("role", "%s", resource.Last(r.Name))
 	p.Add("defined by", "%s", definedBy(r))
 	p.Add("description", "%s", r.Description)
 	p.Add("permissions", "%s", byResource(r.Permissions))
 	p.Add("on own applications", "%s", byResource(r.OwnerPermissions))
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 // byResource writes sorted permissions as one line for each kind of resource.
@@ -119,13 +119,13 @@ func listPermissions(a *cli.App) *cobra.Command {
 				holders[p] = append(holders[p], resource.Last(r.Name)+" (own)")
 			}
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "PERMISSION"}, {Name: "ROLES BESIDE ADMINISTRATOR"}}}
+		t := &term.Table{Columns: []term.Column{{Name: "PERMISSION"}, {Name: "ROLES BESIDE ADMINISTRATOR"}}}
 		var objects []any
 		for _, p := range all {
 			t.Add(p, strings.Join(holders[p], ", "))
 			objects = append(objects, map[string]any{"name": p, "roles": append([]string{"administrator"}, holders[p]...)})
 		}
-		return s.Print(ui.View{Object: map[string]any{"items": objects}, Items: objects, Table: t})
+		return s.Print(term.View{Object: map[string]any{"items": objects}, Items: objects, Table: t})
 	})
 }
 

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -80,7 +80,7 @@ func (in *Intake) RecordEvents(ctx context.Context, node string, r *agentv1.Repo
 		return err
 	}
 	if kind == eventLogin { // first, because the agent repeats a report that fails, and only this part can be repeated
-		migrations := migration.Migrations{Store: in.Store, Log: in.Log, Clock: in.Clock}
+		migrations := securing.Migrations{Store: in.Store, Log: in.Log, Clock: in.Clock}
 		if err := migrations.NoteFailedLogins(ctx, node, r.Events); err != nil {
 			return err
 		}

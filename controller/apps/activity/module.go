@@ -6,7 +6,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -73,7 +73,7 @@ func readPeriod(ctx context.Context, q state.Querier, cluster string) (start, en
 }
 
 func applyObserve(a *state.Apply, c *clusterv1.ObserveUsage) (*clusterv1.Empty, error) {
-	if err := record.ScopeExists(a, c.Cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, c.Cluster); err != nil {
 		return nil, err
 	}
 	start, end, err := readPeriod(a.Context(), a.Querier(), c.Cluster)
@@ -94,7 +94,7 @@ func applyObserve(a *state.Apply, c *clusterv1.ObserveUsage) (*clusterv1.Empty, 
 	end = a.Now.Add(time.Duration(c.Seconds) * time.Second)
 	a.Touch(state.Updated, Name(c.Cluster))
 	a.Record(eventObserve.On(Name(c.Cluster)).With("endTime", end.UTC().Format(time.RFC3339)))
-	record.SignalTarget(a, c.Cluster)
+	fleetdb.SignalTarget(a, c.Cluster)
 	_, err = a.Exec(`INSERT OR REPLACE INTO usage_observations SELECT name, uid, ?, ? FROM clusters WHERE name = ?`,
 		start.UnixMilli(), end.UnixMilli(), c.Cluster)
 	return &clusterv1.Empty{}, err

@@ -14,11 +14,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -118,7 +118,7 @@ func (s *Service) ChangeAgentPasswords(ctx context.Context) error {
 
 	var g panics.ErrGroup // a dead ring must not delay the others
 	for _, c := range connections {
-		if duty.Covers(ctx, c.Cluster) {
+		if tenantscope.Covers(ctx, c.Cluster) {
 			g.Go(func() error { return s.checkAgentPassword(ctx, c.Cluster) })
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -77,7 +77,7 @@ func (s *Service) presentCapabilities(ctx context.Context, cluster string) (Capa
 	return r.capabilities(ctx, nil)
 }
 
-func keepsLogins(i instance) bool { return tlschange.KeepsLogins(i.Authenticator, i.CassandraVersion) }
+func keepsLogins(i instance) bool { return nodeconfig.KeepsLogins(i.Authenticator, i.CassandraVersion) }
 
 // capabilities also runs visit, if it is not nil, on each node that answers.
 func (r *ring) capabilities(ctx context.Context, visit func(*ringdb.Conn) error) (Capabilities, error) {

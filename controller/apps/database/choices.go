@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -197,7 +197,7 @@ func (s *Service) inspectSecuring(ctx context.Context, cluster string, actual *r
 	declared, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (protection.Declared, error) {
 		return protection.Read(ctx, q, cluster)
 	})
-	if err != nil || !declared.Requires(tlschange.LoginsRequired) || !actual.TakesPasswords {
+	if err != nil || !declared.Requires(nodeconfig.LoginsRequired) || !actual.TakesPasswords {
 		return err
 	}
 	if next, err := s.upcoming(ctx, cluster); err != nil || next.Logins {

@@ -7,8 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -17,14 +17,14 @@ var defaultPasswordSet = health.Define(health.Kind{Type: "default-password-set",
 
 // hasUnwatchedDefaultPassword leaves out the clusters whose agents try the password, and those that a migration is changing.
 func (s *Service) hasUnwatchedDefaultPassword(ctx context.Context, cluster string, actual *roles.Ring) (bool, error) {
-	r := actual.Roles[tlschange.DefaultRole]
+	r := actual.Roles[nodeconfig.DefaultRole]
 	if has := systemauth.HasDefaultPassword(systemauth.Role{Login: r.Login, PasswordHash: r.PasswordHash}); has == nil || !*has {
 		return false, nil
 	}
 
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (bool, error) {
 		declared, err := protection.Read(ctx, q, cluster)
-		if err != nil || declared.Requires(tlschange.NoDefaultPassword) {
+		if err != nil || declared.Requires(nodeconfig.NoDefaultPassword) {
 			return false, err
 		}
 

@@ -7,20 +7,20 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // An application needs its bundle before the last pass of securing. Until then a node may refuse CREATE ROLE, and records no
 // creator of a role. So CSM writes the rows that those statements would.
 
-func (s *Service) upcoming(ctx context.Context, cluster string) (migration.Upcoming, error) {
-	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (migration.Upcoming, error) {
-		return migration.ReadUpcoming(ctx, q, cluster)
+func (s *Service) upcoming(ctx context.Context, cluster string) (securing.Upcoming, error) {
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (securing.Upcoming, error) {
+		return securing.ReadUpcoming(ctx, q, cluster)
 	})
 }
 
-func (c Capabilities) after(next migration.Upcoming) Capabilities {
+func (c Capabilities) after(next securing.Upcoming) Capabilities {
 	if next.Logins && c.Login == LoginNone {
 		c.Login, c.CannotEnd = LoginPassword, "the cluster will check no permissions, so an open session keeps its access"
 	}

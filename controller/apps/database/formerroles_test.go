@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -59,7 +59,7 @@ func TestARotationAffectsOnlyALoginThatNamesTheOutgoingCA(t *testing.T) {
 		f.Must(t, c)
 
 		unaffected, err := state.Read(t.Context(), f.Store, func(ctx context.Context, q state.Querier) (map[string]bool, error) {
-			return record.UnaffectedLogins(ctx, q, prod, outgoing)
+			return fleetdb.UnaffectedLogins(ctx, q, prod, outgoing)
 		})
 		f.check(err)
 		if got := unaffected["csm-db.prod"]; got != want {

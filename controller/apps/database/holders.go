@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -88,8 +88,8 @@ func (h Holders) Of(role string) rights.AccessHolder {
 		return cmp.Or(h.bundles[r.Holder], rights.AccessHolder{Kind: rights.UnknownHolder, Bundle: resource.Last(r.Holder)})
 	case slices.Contains([]string{FromShell, FromGroup}, r.Source):
 		return rights.AccessHolder{Kind: rights.Person, Name: r.Holder, Owner: r.Owner}
-	case h.ring.Owns(role) && h.applications[tlschange.ApplicationID(role)]:
-		return rights.AccessHolder{Kind: rights.Application, Name: tlschange.ApplicationID(role), Owner: r.Owner}
+	case h.ring.Owns(role) && h.applications[nodeconfig.ApplicationID(role)]:
+		return rights.AccessHolder{Kind: rights.Application, Name: nodeconfig.ApplicationID(role), Owner: r.Owner}
 	case h.secured[role] && h.ring.Roles[role].Superuser, r.desired.FromSecuring, h.IsUndeclared(role):
 		return rights.AccessHolder{Kind: rights.PasswordsFile, Owner: r.Owner}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -30,7 +30,7 @@ func (r Role) jmxDelay() time.Duration {
 	if !r.MayUseJMX() {
 		return 0
 	}
-	return tlschange.JMXLoginsEvery + 5*time.Second // the agent also waits for its next tick
+	return nodeconfig.JMXLoginsEvery + 5*time.Second // the agent also waits for its next tick
 }
 
 func (s *Service) jmxRoles(ctx context.Context, cluster string) ([]Role, error) {

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 )
 
 const (
@@ -78,7 +78,7 @@ func (s *Service) dueTasks(ctx context.Context) (map[task]uint64, error) {
 		_, err = state.Collect(ctx, q, func(row state.Scanner) (t task, err error) {
 			var generation uint64
 			err = row.Scan(&t.kind, &t.cluster, &generation)
-			if duty.Covers(ctx, t.cluster) && (!restore.Held || slices.Contains(tasksDuringHold, t.kind)) {
+			if tenantscope.Covers(ctx, t.cluster) && (!restore.Held || slices.Contains(tasksDuringHold, t.kind)) {
 				due[t] = generation
 			}
 			return t, err

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringtls"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -194,5 +194,5 @@ func (s *Service) clientCertificate(ctx context.Context, l *link, c Connection) 
 	}
 	return l.client.Certificate(ctx, s.deps.Issuance, s.Clock.Now(), ringtls.Request{Tenant: resource.Segment(c.Cluster, "tenants"),
 		Authority: cmp.Or(c.Authority, t.Authority), Region: t.Region, Identity: id,
-		Subject: record.LoginSubject(c.Cluster), Reason: "login of " + s.Controller + " to " + c.Cluster})
+		Subject: fleetdb.LoginSubject(c.Cluster), Reason: "login of " + s.Controller + " to " + c.Cluster})
 }

@@ -8,7 +8,7 @@ package database
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -137,7 +137,7 @@ func Module() state.Module {
 func Name(cluster string) string { return cluster + "/database" }
 
 func applyConnect(a *state.Apply, c *clusterv1.ConnectDatabase) (*clusterv1.Empty, error) {
-	if err := record.ScopeExists(a, c.Cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, c.Cluster); err != nil {
 		return nil, err
 	}
 	if err := checkGivesAccess(a, c.Cluster); err != nil {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -305,7 +305,7 @@ func applyOldSessions(a *state.Apply, c *clusterv1.SetOldSessions) (*clusterv1.E
 
 	a.Touch(state.Updated, Name(c.Cluster))
 	a.Touch(state.Signalled, workSignal)
-	record.SignalTarget(a, c.Cluster)
+	fleetdb.SignalTarget(a, c.Cluster)
 	return &clusterv1.Empty{}, nil
 }
 

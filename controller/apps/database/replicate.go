@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -35,7 +35,7 @@ type replicaProgress struct {
 func (s *Service) keepsReplicas(ctx context.Context, cluster string) (bool, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (bool, error) {
 		declared, err := protection.Read(ctx, q, cluster)
-		return declared.Requires(tlschange.RoleReplicas), err
+		return declared.Requires(nodeconfig.RoleReplicas), err
 	})
 }
 

@@ -6,8 +6,8 @@ package gateway
 import (
 	"cmp"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored"
@@ -69,7 +69,7 @@ func Module() state.Module {
 }
 
 func create(a *state.Apply, c *clusterv1.CreateGateway) error {
-	if err := record.ScopeExists(a, resource.Parent(c.Name)); err != nil {
+	if err := fleetdb.ScopeExists(a, resource.Parent(c.Name)); err != nil {
 		return err
 	}
 	// A name that exists is the refusal, unless a gateway that sorts before it has the port.

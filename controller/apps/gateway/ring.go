@@ -11,9 +11,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ahead"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/restoredrift"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -94,7 +94,7 @@ func ReadRing(ctx context.Context, q state.Querier, cluster string) (r Ring, err
 	found, err := state.Found(q.QueryRowContext(ctx, `SELECT authority, region FROM clusters WHERE name = ?`, cluster).
 		Scan(&r.Authority, &r.Region))
 	if err != nil || !found {
-		return r, cmp.Or(err, record.NoCluster(cluster))
+		return r, cmp.Or(err, fleetdb.NoCluster(cluster))
 	}
 	// A node has the store "node" for both ports, or "client" and "internode".
 	r.Nodes, err = state.Collect(ctx, q, scanNode,
@@ -116,7 +116,7 @@ func ReadRing(ctx context.Context, q state.Querier, cluster string) (r Ring, err
 }
 
 func markLostLeaves(ctx context.Context, q state.Querier, cluster string, nodes []Node) error {
-	changed, restore, err := ahead.ChangedStores(ctx, q, cluster)
+	changed, restore, err := restoredrift.ChangedStores(ctx, q, cluster)
 	if err != nil {
 		return fmt.Errorf("compare %s with the restored backup: %w", cluster, err)
 	}

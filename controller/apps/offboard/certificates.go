@@ -11,10 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -52,7 +52,7 @@ func (s Service) revokeOfDeleted(ctx context.Context) error {
 	}, `SELECT revision, names FROM deleted_applications ORDER BY revision`)
 
 	for _, app := range deleted {
-		if duty.Covers(ctx, app.Name) {
+		if tenantscope.Covers(ctx, app.Name) {
 			err = errors.Join(err, s.revokeCertificates(ctx, app))
 		}
 	}

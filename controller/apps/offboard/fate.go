@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -42,7 +42,7 @@ func fateOf(app access.Application, r role, all []role, bundles []bundle.Bundle)
 
 	isOthers := func(identity string) bool { return !slices.Contains(app.URIs, identity) }
 	hasItsIdentity := len(r.Identities) > 0 && !slices.ContainsFunc(r.Identities, isOthers)
-	if !hasItsIdentity && tlschange.ApplicationID(r.Name) != resource.Last(app.Name) {
+	if !hasItsIdentity && nodeconfig.ApplicationID(r.Name) != resource.Last(app.Name) {
 		return unrelated, ""
 	}
 

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // entriesOf returns the request for a tenant's entries. If the tenant is bound to regions, only its own
@@ -55,7 +55,7 @@ func actionsCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "actions", Short: "List the types of audit events", Args: cobra.NoArgs,
 		Long:    "List the types of audit events, with the usual severity of each. Use them with `csm audit search --action`.",
 		Example: "  csm audit actions"}
-	columns := []ui.Column{{Name: "ACTION"}, {Name: "SEVERITY"}, {Name: "SECURITY"}, {Name: "MEANING"}}
+	columns := []term.Column{{Name: "ACTION"}, {Name: "SEVERITY"}, {Name: "SECURITY"}, {Name: "MEANING"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListAuditActions(), columns, func(x api.AuditAction) []string {
 			return []string{x.Name, x.Severity, cli.YesNo(x.Security), x.Description}

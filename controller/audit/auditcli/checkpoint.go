@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func keysOf(l api.AuditLog) (keys []string) {
@@ -62,7 +62,7 @@ func checkpointCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: raw, Text: l.Checkpoint.Note})
+		return s.Print(term.View{Object: raw, Text: l.Checkpoint.Note})
 	})
 }
 
@@ -76,6 +76,6 @@ func keysCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: raw, Text: strings.Join(keysOf(l), "\n") + "\n"})
+		return s.Print(term.View{Object: raw, Text: strings.Join(keysOf(l), "\n") + "\n"})
 	})
 }

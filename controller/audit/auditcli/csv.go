@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 var csvHeader = []string{"seq", "time", "actor", "source", "action", "tenant", "resource", "result", "code", "message",
@@ -58,7 +58,7 @@ func jsonCell(values map[string]string) string {
 // textCell keeps a spreadsheet from running a cell as a formula. A spreadsheet that splits at semicolons starts a new
 // cell after each, so those places are guarded too.
 func textCell(cell string) string {
-	parts := strings.Split(ui.OneLine(cell), ";")
+	parts := strings.Split(term.OneLine(cell), ";")
 	for i, part := range parts {
 		text := strings.TrimLeftFunc(part, func(r rune) bool { return unicode.IsSpace(r) || r == '"' })
 		if strings.IndexAny(text, "=+-@＝＋－＠") == 0 {

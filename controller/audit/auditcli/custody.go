@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func custodyCommand(a *cli.App) *cobra.Command {
@@ -38,7 +38,7 @@ func custodyCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		if format := s.Format(); format != "table" && format != "wide" {
-			return s.Print(ui.View{Object: raw})
+			return s.Print(term.View{Object: raw})
 		}
 		return printCustody(s, v)
 	})
@@ -59,7 +59,7 @@ func custodyName(s *cli.Session, arg string) (string, error) {
 }
 
 func printCustody(s *cli.Session, v api.AuditCustody) error {
-	var p ui.Pairs
+	var p term.Pairs
 	p.Add("custody of", "%s", v.Name)
 	for _, c := range v.Certificates {
 		if c.Name != v.Name {
@@ -72,17 +72,17 @@ func printCustody(s *cli.Session, v api.AuditCustody) error {
 		p.Add("state", "%s", c.State)
 		p.Add("valid until", "%s", s.At(c.NotAfter))
 	}
-	if err := s.Print(ui.View{Pairs: p}); err != nil {
+	if err := s.Print(term.View{Pairs: p}); err != nil {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "SEQ", Right: true}, {Name: "TIME (UTC)"}, {Name: "WHO"}, {Name: "FROM"},
+	t := &term.Table{Columns: []term.Column{{Name: "SEQ", Right: true}, {Name: "TIME (UTC)"}, {Name: "WHO"}, {Name: "FROM"},
 		{Name: "ACTION"},
 		{Name: "RESULT", Style: resultStyle}, {Name: "NOTE"}, {Name: "RESOURCE", Wide: true}, {Name: "CHANGES", Wide: true}}}
 	for _, e := range v.Entries {
 		t.Add(seqCell(e), e.Time.UTC().Format(time.DateTime), whoCell(e), e.Source, e.Action, resultCell(e), noteCell(e),
 			resourceCell(e), changesCell(e))
 	}
-	view := ui.View{Table: t}
+	view := term.View{Table: t}
 	if v.Truncated {
 		view.Note = "There are more entries than one page holds. Use `csm audit search --resource NAME` for all."
 	}

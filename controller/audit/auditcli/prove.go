@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // getProof returns the hashes of a proof, and the record that it is about, if any.
@@ -59,7 +59,7 @@ func proveCommand(a *cli.App) *cobra.Command {
 			}
 		}
 		v := verifiedOf(now, trust)
-		var p ui.Pairs
+		var p term.Pairs
 		p.Add("checkpoint", "%d events", now.Size)
 		if len(args) > 0 {
 			summary, err := proveInclusion(s, seq, now.Checkpoint)

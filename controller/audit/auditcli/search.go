@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func seqCell(e api.AuditEntry) string {
@@ -51,7 +51,7 @@ func credentialCell(e api.AuditEntry) string {
 }
 
 func namesCell(e api.AuditEntry) string {
-	return ui.Cut(cmp.Or(e.Details["names"], e.Details["subject"], strings.Join(e.Items, "; ")), 120)
+	return term.Cut(cmp.Or(e.Details["names"], e.Details["subject"], strings.Join(e.Items, "; ")), 120)
 }
 
 func resultCell(e api.AuditEntry) string {
@@ -71,7 +71,7 @@ func changesCell(e api.AuditEntry) string {
 	slices.Sort(names)
 	var parts []string
 	for _, name := range slices.Compact(names) {
-		switch before, after := ui.Cut(e.Before[name], 40), ui.Cut(e.After[name], 40); {
+		switch before, after := term.Cut(e.Before[name], 40), term.Cut(e.After[name], 40); {
 		case before == "":
 			parts = append(parts, name+": "+after)
 		default:
@@ -171,8 +171,8 @@ func printEntries(s *cli.Session, r op.Request[op.Page[api.AuditEntry]], limit i
 	return cli.PrintItems(s, r, limit, entriesView)
 }
 
-func entriesView(s *cli.Session, items []api.AuditEntry) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "SEQ", Right: true}, {Name: "WHEN"}, {Name: "WHO"}, {Name: "ACTION"},
+func entriesView(s *cli.Session, items []api.AuditEntry) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "SEQ", Right: true}, {Name: "WHEN"}, {Name: "WHO"}, {Name: "ACTION"},
 		{Name: "RESOURCE"},
 		{Name: "RESULT", Style: resultStyle}, {Name: "REASON"}, {Name: "FROM", Wide: true}, {Name: "SEVERITY", Wide: true},
 		{Name: "COMMAND", Wide: true}, {Name: "REVISION", Wide: true, Right: true}, {Name: "CHANGES", Wide: true},
@@ -182,7 +182,7 @@ func entriesView(s *cli.Session, items []api.AuditEntry) ui.View {
 			cmp.Or(e.Reason, okMessage(e)), e.Source, e.Severity, commandCell(e), fmt.Sprint(e.Revision), changesCell(e),
 			credentialCell(e), namesCell(e))
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 // okMessage returns the message of an entry, unless the result already shows it.
@@ -193,9 +193,9 @@ func okMessage(e api.AuditEntry) string {
 	return e.Message
 }
 
-func resultStyle(cell string) ui.Style {
+func resultStyle(cell string) term.Style {
 	if cell == "ok" {
-		return ui.Plain
+		return term.Plain
 	}
-	return ui.Bad
+	return term.Bad
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/audit/auditfile"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // verified is the result of csm audit verify and csm audit prove.
@@ -37,14 +37,14 @@ func verifiedOf(s auditfile.Signed, trust auditfile.Trust) verified {
 	return v
 }
 
-func (v verified) print(g *ui.Global, p ui.Pairs) error {
+func (v verified) print(g *term.Global, p term.Pairs) error {
 	p.Add("log", "%s", v.Log)
 	p.Add("root", "%s", v.Root)
 	p.Add("signed by", "%s", strings.Join(v.Signers, ", "))
 	for _, size := range v.Extends {
 		p.Add("begins with", "the %d events of the saved checkpoint", size)
 	}
-	if err := g.Print(ui.View{Object: v, Pairs: p}); err != nil {
+	if err := g.Print(term.View{Object: v, Pairs: p}); err != nil {
 		return err
 	}
 	if !v.KeysTrusted {
@@ -73,14 +73,14 @@ func verifyCommand() *cobra.Command {
 			return err
 		}
 		trust.AllowWithheld = allowWithheld
-		g := ui.Of(cmd)
+		g := term.Of(cmd)
 		r, err := verifyFile(g.In, args[0], trust)
 		if err != nil {
 			return err
 		}
 		v := verifiedOf(r.Signed, trust)
 		v.Withheld, v.First, v.Last = r.Withheld, r.First, r.Last
-		var p ui.Pairs
+		var p term.Pairs
 		p.Add("verified", "%d events", r.Size-r.Withheld)
 		if r.Withheld > 0 {
 			p.Add("withheld", "%d events", r.Withheld)

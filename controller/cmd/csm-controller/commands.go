@@ -8,12 +8,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // quiet raises the default log level to error, for short-lived commands.
-func quiet(l cli.Log) cli.Log {
+func quiet(l term.Log) term.Log {
 	if l.Level == "info" {
 		l.Level = "error"
 	}
@@ -35,12 +35,12 @@ func runCommand() *cobra.Command {
 }
 
 func serve(cmd *cobra.Command, cfg settings.Config) error {
-	log, err := cfg.Log.Logger(cli.Of(cmd).Err)
+	log, err := cfg.Log.Logger(term.Of(cmd).Err)
 	if err != nil {
 		return err
 	}
-	context.AfterFunc(cmd.Context(), func() { cli.Stopping(log) })
-	if err := server.Run(cmd.Context(), cfg, log, func() { cli.Ready(log) }); err != nil && cmd.Context().Err() == nil {
+	context.AfterFunc(cmd.Context(), func() { term.Stopping(log) })
+	if err := server.Run(cmd.Context(), cfg, log, func() { term.Ready(log) }); err != nil && cmd.Context().Err() == nil {
 		return err
 	}
 	log.Info("stopped")
@@ -58,7 +58,7 @@ func adminCommand() *cobra.Command {
 			"roles, unless --role admin or --role viewer replaces them.",
 		Example: "  csm-controller admin add alice --out alice.pem\n  csm-controller admin add nagios --role viewer --out nagios.pem",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg settings.Config) error {
+			return withConfig(cmd, func(ctx context.Context, g *term.Global, cfg settings.Config) error {
 				if out == "" {
 					out = args[0] + ".pem"
 				}
@@ -66,14 +66,14 @@ func adminCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				var p cli.Pairs
+				var p term.Pairs
 				p.Add("name", "%s", res.Name)
 				p.Add("role", "%s", res.Role)
 				p.Add("key and certificate", "%s", res.File)
 				p.Add("pin of the system CA", "%s", res.Pin)
 				p.Add("log in with", "%s", shell.Join("csm", "context", "set", args[0], "--server", "https://"+cfg.APIAddress(),
 					"--ca-pin", res.Pin, "--cert", res.File, "--key", res.File))
-				return g.Print(cli.View{Object: res, Pairs: p})
+				return g.Print(term.View{Object: res, Pairs: p})
 			})
 		},
 	}
@@ -86,7 +86,7 @@ func adminCommand() *cobra.Command {
 		Long:    "This also disables the user of that name and the person's linked accounts, and ends their API keys, links and join tokens.",
 		Example: "  csm-controller admin revoke alice --reason 'left the team'",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg settings.Config) error {
+			return withConfig(cmd, func(ctx context.Context, g *term.Global, cfg settings.Config) error {
 				if err := localadmin.Revoke(ctx, cfg, args[0], reason, onlyThisAccount); err != nil {
 					return err
 				}
@@ -101,12 +101,12 @@ func adminCommand() *cobra.Command {
 	return group
 }
 
-func withConfig(cmd *cobra.Command, do func(context.Context, *cli.Global, settings.Config) error) error {
+func withConfig(cmd *cobra.Command, do func(context.Context, *term.Global, settings.Config) error) error {
 	cfg, err := load(cmd)
 	if err != nil {
 		return err
 	}
-	g := cli.Of(cmd)
+	g := term.Of(cmd)
 	ctx, cancel := g.Context(cmd.Context())
 	defer cancel()
 	return do(ctx, g, cfg)

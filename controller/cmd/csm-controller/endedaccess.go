@@ -4,11 +4,11 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // addEndedAccess says how far the record of ended access reaches, and what it ends.
-func addEndedAccess(p *cli.Pairs, r ended.Report) {
+func addEndedAccess(p *term.Pairs, r ended.Report) {
 	p.Add("ended access", "%s", r.Reach())
 	for _, problem := range r.Problems {
 		p.Add("warning", "%s", problem)

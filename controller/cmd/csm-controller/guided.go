@@ -16,13 +16,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // initGuided is `init --cluster`: it creates and starts the controller, and then guides the operator through the rest.
 func (r *initRequest) initGuided(cmd *cobra.Command) error {
-	if cli.Of(cmd).Machine() {
+	if term.Of(cmd).Machine() {
 		return fault.New(fault.Invalid, "usage", "--cluster prints commands for a person, and has no other format").Do("leave out --output")
 	}
 	if err := r.guide.Check(); err != nil {
@@ -56,7 +56,7 @@ func (r *initRequest) requireAdminFile(cmd *cobra.Command, cfg settings.Config) 
 		return nil
 	}
 
-	saved := client.SavedCertificate(cli.Of(cmd).Env, "https://"+cfg.APIAddress())
+	saved := client.SavedCertificate(term.Of(cmd).Env, "https://"+cfg.APIAddress())
 	if !cmd.Flags().Changed("admin-out") && exists(saved) {
 		r.AdminOut = saved
 		return nil
@@ -78,7 +78,7 @@ func (r *initRequest) runGuide(cmd *cobra.Command, cfg settings.Config) error {
 	if err != nil {
 		return err
 	}
-	return guide.Run(r.guide, r.typed(cli.Of(cmd)))
+	return guide.Run(r.guide, r.typed(term.Of(cmd)))
 }
 
 // guideInForeground is for a host without the package. The controller outlives a guide that fails, because others may depend on it.
@@ -92,7 +92,7 @@ func (r *initRequest) guideInForeground(cmd *cobra.Command, cfg settings.Config)
 		}
 	}
 
-	g := cli.Of(cmd)
+	g := term.Of(cmd)
 	hostsetup.MakeBackupFolder(g, options(cmd).Path, cfg)
 	out := &setupLog{out: g.Err}
 	log, err := quiet(cfg.Log).Logger(out) // the whole log would bury the questions

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/hostsetup"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // initRequest holds the flags of init.
@@ -71,7 +71,7 @@ func (r *initRequest) run(cmd *cobra.Command) error {
 		return fault.New(fault.Invalid, "usage", "--network and --controllers need --cluster").Do("add --cluster NAME")
 	}
 
-	r.choices.FillsAll = isAttended(cli.Of(cmd))
+	r.choices.FillsAll = isAttended(term.Of(cmd))
 	cfg, service, err := prepareHost(cmd, r.choices, nil)
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func (r *initRequest) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if !cli.Of(cmd).Machine() {
+	if !term.Of(cmd).Machine() {
 		r.sayNext(cmd, res)
 	}
 	if !r.start {
@@ -98,7 +98,7 @@ func (r *initRequest) run(cmd *cobra.Command) error {
 
 // create makes the system as the calling user, and prints it.
 func (r *initRequest) create(cmd *cobra.Command, cfg settings.Config) (res setup.InitResult, err error) {
-	g := cli.Of(cmd)
+	g := term.Of(cmd)
 	log, err := quiet(cfg.Log).Logger(g.Err)
 	if err != nil {
 		return res, err
@@ -123,11 +123,11 @@ func (r *initRequest) create(cmd *cobra.Command, cfg settings.Config) (res setup
 	if res, err = setup.Init(ctx, cfg, r.InitOptions, log); err != nil {
 		return res, err
 	}
-	return res, g.Print(cli.View{Object: res, Pairs: initPairs(res)})
+	return res, g.Print(term.View{Object: res, Pairs: initPairs(res)})
 }
 
 func (r *initRequest) sayNext(cmd *cobra.Command, res setup.InitResult) {
-	g, where := cli.Of(cmd), "in another terminal"
+	g, where := term.Of(cmd), "in another terminal"
 	if !r.start {
 		where = "after `" + startCommand(cmd) + "`"
 	}
@@ -143,7 +143,7 @@ func (r *initRequest) startService(cmd *cobra.Command, s *hostsetup.Service, cfg
 	if err := r.initService(cmd, s, cfg); err != nil {
 		return err
 	}
-	if !exists(r.AdminOut) || cli.Of(cmd).Machine() {
+	if !exists(r.AdminOut) || term.Of(cmd).Machine() {
 		return nil
 	}
 
@@ -158,8 +158,8 @@ func (r *initRequest) startService(cmd *cobra.Command, s *hostsetup.Service, cfg
 	return guide.InviteControllers()
 }
 
-func initPairs(res setup.InitResult) cli.Pairs {
-	var p cli.Pairs
+func initPairs(res setup.InitResult) term.Pairs {
+	var p term.Pairs
 	p.Add("system", "%s", res.SystemID)
 	p.Add("pin of the system CA", "%s", res.Pin)
 	p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)

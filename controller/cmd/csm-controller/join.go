@@ -13,10 +13,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/hostsetup"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
@@ -59,7 +59,7 @@ func joinCommand() *cobra.Command {
 }
 
 func (r *joinRequest) run(cmd *cobra.Command) error {
-	g := cli.Of(cmd)
+	g := term.Of(cmd)
 	r.choices.FillsAll = true
 	cfg, service, err := prepareHost(cmd, r.choices, r.peers)
 	if err != nil {
@@ -88,12 +88,12 @@ func (r *joinRequest) run(cmd *cobra.Command) error {
 		return err
 	}
 
-	var p cli.Pairs
+	var p term.Pairs
 	if res.Joined {
 		p.Add("system", "%s", res.SystemID)
 	}
 	p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
-	if err := g.Print(cli.View{Object: res, Pairs: p}); err != nil || !res.Joined {
+	if err := g.Print(term.View{Object: res, Pairs: p}); err != nil || !res.Joined {
 		return err
 	}
 
@@ -115,7 +115,7 @@ func (r *joinRequest) run(cmd *cobra.Command) error {
 }
 
 // isAttended reports whether a person reads along.
-func isAttended(g *cli.Global) bool { return cli.Terminal(g.Err) && !g.Machine() }
+func isAttended(g *term.Global) bool { return term.Terminal(g.Err) && !g.Machine() }
 
 func (r *joinRequest) readToken(stdin io.Reader) (_ string, err error) {
 	var text []byte
@@ -155,7 +155,7 @@ func (r *joinRequest) checkMember(cfg settings.Config) (res joinResult, err erro
 
 // ask requests admission. A pending request continues only with its first token, so that is saved until the join is complete.
 func (r *joinRequest) ask(cmd *cobra.Command, cfg settings.Config, token string) (joinResult, error) {
-	g := cli.Of(cmd)
+	g := term.Of(cmd)
 	ctx, stop := context.WithCancel(cmd.Context())
 	defer stop()
 	if r.noWait || cmd.Flags().Changed("timeout") { // no default timeout while a person compares the key

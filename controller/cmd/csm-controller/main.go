@@ -10,18 +10,18 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/bootstrap"
 	"github.com/cassandra-security-manager/csm/controller/server/dev"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const defaultConfig = settings.DefaultPath
 
 func main() {
-	os.Exit(cli.Main(root()))
+	os.Exit(term.Main(root()))
 }
 
 func root() *cobra.Command {
-	r := cli.Root("csm-controller", "A member of the control plane of Cassandra Security Manager",
+	r := term.Root("csm-controller", "A member of the control plane of Cassandra Security Manager",
 		"csm-controller holds the certificate authorities and the state of the fleet, together with the other controllers:\n"+
 			"they form one Raft quorum, and every one of them serves every request.",
 		"  csm-controller dev                                        # try CSM on this machine\n"+
@@ -32,7 +32,7 @@ func root() *cobra.Command {
 	r.AddCommand(dev.Command(), initCommand(), joinCommand(), runCommand(), readyCommand(), adminCommand(), unsealCommand(),
 		snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
 		bootstrap.Command(load),
-		cli.ConfigCommand(settings.DefaultConfig, options, server.CheckConversion))
+		term.ConfigCommand(settings.DefaultConfig, options, server.CheckConversion))
 	return r
 }
 

@@ -15,9 +15,9 @@ import (
 	admin "github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/server/recovery"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 var offlineRisks = []string{
@@ -38,7 +38,7 @@ func offlineCommand() *cobra.Command {
 	c.Flags().StringVar(&reason, "reason", "", "reason, for the audit log")
 	c.Flags().BoolVar(&yes, "yes", false, "take the risks that the command names")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		g := cli.Of(cmd)
+		g := term.Of(cmd)
 		if reason == "" {
 			return fault.NoReason()
 		}
@@ -72,7 +72,7 @@ func offlineCommand() *cobra.Command {
 	return group
 }
 
-func signOffline(ctx context.Context, g *cli.Global, order offlinecli.Order, cfg settings.Config, reason string) error {
+func signOffline(ctx context.Context, g *term.Global, order offlinecli.Order, cfg settings.Config, reason string) error {
 	o := recovery.OfflineOptions{DataDir: order.DataDir, Backup: order.Backup, Authority: order.Authority,
 		Region: order.Region, Node: order.Node, Internode: order.Internode,
 		Validity: time.Duration(order.Validity), Reason: reason, Config: cfg}
@@ -102,7 +102,7 @@ func signOffline(ctx context.Context, g *cli.Global, order offlinecli.Order, cfg
 }
 
 // writeOffline writes the entry before the certificate, so that no certificate exists without its entry.
-func writeOffline(g *cli.Global, res recovery.OfflineResult, out, entry string) error {
+func writeOffline(g *term.Global, res recovery.OfflineResult, out, entry string) error {
 	chain := append(certificate.EncodeDER(res.Chain...), certificate.EncodePEM(res.Roots...)...)
 	for _, f := range []struct {
 		path string
@@ -129,6 +129,6 @@ func writeOffline(g *cli.Global, res recovery.OfflineResult, out, entry string) 
 	if !res.AsOf.IsZero() {
 		v["asOf"] = res.AsOf
 	}
-	return g.Print(cli.View{Object: v,
+	return g.Print(term.View{Object: v,
 		Text: fmt.Sprintf("signed by %s until %s: %s\n", admin.Short(res.Issuer), res.NotAfter.UTC().Format(time.RFC3339), out)})
 }

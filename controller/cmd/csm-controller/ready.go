@@ -12,8 +12,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server/ports"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func readyCommand() *cobra.Command {
@@ -29,10 +29,10 @@ func readyCommand() *cobra.Command {
 			if cfg.Metrics == "" {
 				return fault.New(fault.Invalid, "no-metrics", "the metrics port is off").Do("set metrics in controller.yaml")
 			}
-			g := cli.Of(cmd)
+			g := term.Of(cmd)
 			if problem := askReady(cfg.Metrics); problem != "" {
 				g.Say("not ready: %s", problem)
-				return cli.Exit(1) // container engines define no other code
+				return term.Exit(1) // container engines define no other code
 			}
 			g.Say("ready")
 			return nil

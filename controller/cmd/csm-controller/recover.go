@@ -14,8 +14,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/hostsetup"
 	"github.com/cassandra-security-manager/csm/controller/server/recovery"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func recoverCommand() *cobra.Command {
@@ -36,7 +36,7 @@ func recoverCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			g := cli.Of(cmd)
+			g := term.Of(cmd)
 			if service := hostsetup.FindService(cmd.Context(), options(cmd).Path, cfg); service != nil {
 				return service.Repeat(cmd.Context(), g)
 			}
@@ -49,7 +49,7 @@ func recoverCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if err := g.Print(cli.View{Object: p, Pairs: recoverPairs(p, time.Now())}); err != nil || dryRun {
+				if err := g.Print(term.View{Object: p, Pairs: recoverPairs(p, time.Now())}); err != nil || dryRun {
 					return err
 				}
 				if err := typed(g, p.Controller, "--plan HASH"); err != nil {
@@ -80,7 +80,7 @@ func recoverCommand() *cobra.Command {
 			if res.RolledBack || len(res.EndedAccess.Groups) > 0 {
 				addEndedAccess(&pairs, res.EndedAccess)
 			}
-			return g.Print(cli.View{Object: res, Pairs: pairs})
+			return g.Print(term.View{Object: res, Pairs: pairs})
 		},
 	}
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be done and what may be lost; change nothing")
@@ -95,11 +95,11 @@ func recoverCommand() *cobra.Command {
 	return c
 }
 
-func recoverPairs(p recovery.RecoverPlan, now time.Time) cli.Pairs {
-	var out cli.Pairs
+func recoverPairs(p recovery.RecoverPlan, now time.Time) term.Pairs {
+	var out term.Pairs
 	out.Add("system", "%s", p.SystemID)
 	out.Add("goes on alone", "%s, with all entries up to %d", p.Controller, p.Last)
-	out.Add("newest entry", "%s (%s)", p.Newest.Format(time.RFC3339), cli.Ago(now, p.Newest))
+	out.Add("newest entry", "%s (%s)", p.Newest.Format(time.RFC3339), term.Ago(now, p.Newest))
 	if p.Converts {
 		out.Add("converts", "the state of an earlier release, which cannot be undone; `csm-controller config check` lists what that revokes")
 	}
@@ -126,8 +126,8 @@ func recoverPairs(p recovery.RecoverPlan, now time.Time) cli.Pairs {
 }
 
 // typed asks the user to confirm by typing name. Without a terminal it returns an error that suggests otherwise.
-func typed(g *cli.Global, name, otherwise string) error {
-	if f, ok := g.In.(*os.File); !ok || !cli.Terminal(f) || !cli.Terminal(g.Err) {
+func typed(g *term.Global, name, otherwise string) error {
+	if f, ok := g.In.(*os.File); !ok || !term.Terminal(f) || !term.Terminal(g.Err) {
 		return fault.New(fault.Refused, "not-confirmed", "not confirmed; nothing was changed").
 			Do("check the plan with --dry-run, then run it with %s", otherwise)
 	}
@@ -151,7 +151,7 @@ func resetCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			g := cli.Of(cmd)
+			g := term.Of(cmd)
 			now := time.Now()
 			p, err := setup.Reset(cfg, now, true)
 			if err != nil {
@@ -167,11 +167,11 @@ func resetCommand() *cobra.Command {
 					return err
 				}
 			}
-			var out cli.Pairs
+			var out term.Pairs
 			out.Add("controller", "%s", p.Controller)
 			out.Add("moved", "%s", strings.Join(p.Moves, ", "))
 			out.Add("to", "%s", p.Aside)
-			return g.Print(cli.View{Object: p, Pairs: out})
+			return g.Print(term.View{Object: p, Pairs: out})
 		},
 	}
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be moved; move nothing")

@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/host/systemd"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // prepareHost writes and loads controller.yaml. The service is nil unless the caller can start the package's unit.
@@ -80,13 +80,13 @@ func (r *initRequest) createAsService(cmd *cobra.Command, s *hostsetup.Service, 
 	defer r.Share.Zero()
 
 	flags, share := r.passShare()
-	err = s.Run(cmd.Context(), cli.Of(cmd), share, &res, append(args, flags...)...)
+	err = s.Run(cmd.Context(), term.Of(cmd), share, &res, append(args, flags...)...)
 	return res, err
 }
 
 // initService creates the system as the package's user, and starts its service. After a failure, the same command does what is left.
 func (r *initRequest) initService(cmd *cobra.Command, s *hostsetup.Service, cfg settings.Config) (err error) {
-	g, opt, isNew := cli.Of(cmd), r.InitOptions, !setup.Installed(cfg)
+	g, opt, isNew := term.Of(cmd), r.InitOptions, !setup.Installed(cfg)
 	outputs := [][2]string{{"admin-out", opt.AdminOut}}
 	if opt.RecoveryOut != "" {
 		outputs = append(outputs, [2]string{"recovery-out", opt.RecoveryOut})
@@ -126,7 +126,7 @@ func (r *initRequest) initService(cmd *cobra.Command, s *hostsetup.Service, cfg 
 		}
 		pairs = initPairs(res)
 	}
-	if err := g.Print(cli.View{Object: res, Pairs: pairs}); err != nil {
+	if err := g.Print(term.View{Object: res, Pairs: pairs}); err != nil {
 		return err
 	}
 	return s.Start(cmd.Context(), g)

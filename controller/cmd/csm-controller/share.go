@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const (
@@ -36,14 +36,14 @@ Save the whole line away from the controllers, for example in a password manager
 
 // chooseShare shows a new recovery share to the person at the terminal. Without one, or with --recovery-out, it leaves the share to Init.
 func (r *initRequest) chooseShare(cmd *cobra.Command) (err error) {
-	g := cli.Of(cmd)
+	g := term.Of(cmd)
 	if how, _ := cmd.Flags().GetString(shareFlag); how != "" {
 		line, err := io.ReadAll(io.LimitReader(g.In, maxKeyFile))
 		r.Share, r.IsShareReceived = keyring.NewSecret(line), how == shareReceived
 		return err
 	}
 
-	canAsk := isAttended(g) && cli.Terminal(g.In)
+	canAsk := isAttended(g) && term.Terminal(g.In)
 	if r.RecoveryOut != "" || !canAsk {
 		return nil
 	}
@@ -60,8 +60,8 @@ func (r *initRequest) chooseShare(cmd *cobra.Command) (err error) {
 }
 
 // typed returns the lines from the terminal. All questions of init share it, because a read cannot be cancelled.
-func (r *initRequest) typed(g *cli.Global) <-chan string {
-	if r.lines != nil || !cli.Terminal(g.In) {
+func (r *initRequest) typed(g *term.Global) <-chan string {
+	if r.lines != nil || !term.Terminal(g.In) {
 		return r.lines
 	}
 

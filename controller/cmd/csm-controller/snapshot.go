@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/server/recovery"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
@@ -117,14 +117,14 @@ func snapshotInspect() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return cli.Of(cmd).Print(cli.View{Object: res, Pairs: describeBackup(res)})
+			return term.Of(cmd).Print(term.View{Object: res, Pairs: describeBackup(res)})
 		},
 	}
 	o.flags(c)
 	return c
 }
 
-func describeBackup(res recovery.Inspection) (p cli.Pairs) {
+func describeBackup(res recovery.Inspection) (p term.Pairs) {
 	p.Add("backup", "%s", res.ID)
 	p.Add("system", "%s", res.SystemID)
 	p.Add("created", "%s by %s, csm-controller %s", createdText(res.Created), res.Controller, res.Version)
@@ -169,7 +169,7 @@ func snapshotRestore() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			g := cli.Of(cmd)
+			g := term.Of(cmd)
 			log, err := quiet(cfg.Log).Logger(g.Err)
 			if err != nil {
 				return err
@@ -186,7 +186,7 @@ func snapshotRestore() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var p cli.Pairs
+			var p term.Pairs
 			p.Add("system", "%s, era %d", res.SystemID, res.Era)
 			p.Add("pin of the system CA", "%s", res.Pin)
 			p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
@@ -212,7 +212,7 @@ func snapshotRestore() *cobra.Command {
 			} else {
 				g.Say("next: csm-controller run; then `csm backup review`, and let the others join with new tokens")
 			}
-			return g.Print(cli.View{Object: res, Pairs: p})
+			return g.Print(term.View{Object: res, Pairs: p})
 		},
 	}
 	o.flags(c)

@@ -8,9 +8,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/owner"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func snapshotRestoreArchive() *cobra.Command {
@@ -57,11 +57,11 @@ func restoreArchive(cmd *cobra.Command, location string, o openers) error {
 	if err != nil {
 		return err
 	}
-	var p cli.Pairs
+	var p term.Pairs
 	p.Add("restored", "%d of the backup's %d segments", len(restored), r.Header.Segments)
 	if len(r.Lacks) > 0 {
 		p.Add("missing", "%d segments that the backup lacks too", len(r.Lacks))
 	}
-	return cli.Of(cmd).Print(cli.View{Object: map[string]int{"restored": len(restored), "missing": len(r.Lacks)}, Pairs: p,
+	return term.Of(cmd).Print(term.View{Object: map[string]int{"restored": len(restored), "missing": len(r.Lacks)}, Pairs: p,
 		Note: "if `csm status` still reports a lost segment after a minute, try another backup"})
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 type listedBackup struct {
@@ -44,7 +44,7 @@ func snapshotList() *cobra.Command {
 				return err
 			}
 			items := []listedBackup{}
-			table := &cli.Table{Columns: []cli.Column{{Name: "CREATED"}, {Name: "BYTES", Right: true}, {Name: "FILE"}, {Name: "LOCK"},
+			table := &term.Table{Columns: []term.Column{{Name: "CREATED"}, {Name: "BYTES", Right: true}, {Name: "FILE"}, {Name: "LOCK"},
 				{Name: "SYSTEM", Wide: true}, {Name: "VERSION", Wide: true}}}
 			for _, f := range slices.Backward(files) {
 				b := listedBackup{Header: f.Header, File: f.Path, Size: f.Size}
@@ -54,7 +54,7 @@ func snapshotList() *cobra.Command {
 				items = append(items, b)
 				table.Add(createdText(b.Created), fmt.Sprint(b.Size), b.File, b.Lock, b.SystemID, b.Version)
 			}
-			return cli.Of(cmd).Print(cli.View{Object: map[string]any{"items": items}, Table: table})
+			return term.Of(cmd).Print(term.View{Object: map[string]any{"items": items}, Table: table})
 		},
 	}
 }

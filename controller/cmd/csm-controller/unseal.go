@@ -9,7 +9,7 @@ import (
 	admin "github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func unsealCommand() *cobra.Command {
@@ -20,7 +20,7 @@ func unsealCommand() *cobra.Command {
 			"running. The files are read and not changed.",
 		Example: "  csm-controller unseal share-1.txt share-4.txt share-5.txt",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg settings.Config) error {
+			return withConfig(cmd, func(ctx context.Context, g *term.Global, cfg settings.Config) error {
 				shares, err := readShares(g, args)
 				if err != nil {
 					return err
@@ -35,7 +35,7 @@ func unsealCommand() *cobra.Command {
 	}
 }
 
-func readShares(g *cli.Global, files []string) (out []string, err error) {
+func readShares(g *term.Global, files []string) (out []string, err error) {
 	for _, f := range files {
 		b, err := admin.ReadText(g.In, f)
 		if err != nil {

@@ -11,12 +11,12 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/module"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func main() {
 	if len(os.Args) == 2 && os.Args[1] == "--version" {
-		fmt.Println("csm-pkcs11 version", cli.Version)
+		fmt.Println("csm-pkcs11 version", term.Version)
 		return
 	}
 	requests, answers := os.NewFile(wire.Requests, "requests"), os.NewFile(wire.Answers, "answers")

@@ -5,7 +5,7 @@ import (
 	"os"
 
 	"github.com/cassandra-security-manager/csm/controller/cmd/csm/commands"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
-func main() { os.Exit(ui.Main(commands.Root())) }
+func main() { os.Exit(term.Main(commands.Root())) }

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -45,7 +45,7 @@ type api struct {
 // Feature returns the package's routes, metrics and loops.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Conditions: d.conditions, Diagnose: d.Joining.Waits,
-		Events: []events.Type{registry.ClusterUpdated, record.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated, trust.Released,
+		Events: []events.Type{registry.ClusterUpdated, fleetdb.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated, trust.Released,
 			removal.NodeStolen},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
 		Loops: []feature.Loop{d.replaceCompromisedLoop(),

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
@@ -223,7 +223,7 @@ func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) e
 	}
 
 	return s.describeStores(ctx, c.Name, p, func(n registry.Node, store registry.Store) {
-		if !store.NotAfter.IsZero() && n.State != record.Revoked {
+		if !store.NotAfter.IsZero() && n.State != fleetdb.Revoked {
 			p.Add("%s/%s expires %s", resource.Short(n.Name), resource.Last(store.Name), duration.FormatTime(store.NotAfter))
 		}
 	})

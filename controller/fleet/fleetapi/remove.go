@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -105,7 +105,7 @@ func (s *api) describeEnd(ctx context.Context, n registry.Node, cause removal.Ca
 // refuseStolenIdentity keeps a suspended agent out if a key from its disk is known to be stolen. The identity lay beside that key.
 func (s *api) refuseStolenIdentity(ctx context.Context, node string) error {
 	n, err := s.Fleet.GetNode(ctx, node)
-	if err != nil || n.State != record.Suspended {
+	if err != nil || n.State != fleetdb.Suspended {
 		return err
 	}
 

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // AppClients returns the `csm app clients` command.
@@ -27,7 +27,7 @@ func AppClients(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "ADDRESS"}, {Name: "USER"}, {Name: "DRIVER"}, {Name: "TLS"},
+		t := &term.Table{Columns: []term.Column{{Name: "ADDRESS"}, {Name: "USER"}, {Name: "DRIVER"}, {Name: "TLS"},
 			{Name: "CONNECTIONS", Right: true}, {Name: "NODES", Right: true},
 			{Name: "LAST SEEN"}, {Name: "PROTOCOL", Right: true, Wide: true}, {Name: "FIRST SEEN", Wide: true},
 			{Name: "SEEN BY", Wide: true}}}
@@ -42,7 +42,7 @@ func AppClients(a *cli.App) *cobra.Command {
 				fmt.Sprint(len(x.Nodes)), s.Ago(x.LastSeenTime),
 				fmt.Sprint(x.Protocol), s.Ago(x.FirstSeenTime), cli.NodesCell(x.Nodes))
 		}
-		return s.Print(ui.View{Object: raw, Table: t, Note: unseenClients(v)})
+		return s.Print(term.View{Object: raw, Table: t, Note: unseenClients(v)})
 	})
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Cluster is the noun cluster.
@@ -22,8 +22,8 @@ func Cluster(a *cli.App) *cobra.Command {
 		clusterKeepNames(a), forgetCommand(a, "cluster"), FreezeCommand(a, "cluster", "freeze"), FreezeCommand(a, "cluster", "unfreeze"))
 }
 
-func clustersView(s *cli.Session, cs []api.Cluster) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle},
+func clustersView(s *cli.Session, cs []api.Cluster) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle},
 		{Name: "NODES", Right: true}, {Name: "CONNECTED", Right: true}, {Name: "MOVING"},
 		{Name: "AUTHORITY"}, {Name: "BUNDLE", Wide: true, Right: true}, {Name: "CASSANDRA NAME", Wide: true},
 		{Name: "REGION", Wide: true}, {Name: "CREATED"}}}
@@ -36,7 +36,7 @@ func clustersView(s *cli.Session, cs []api.Cluster) ui.View {
 			resource.Last(c.Authority),
 			fmt.Sprint(c.BundleVersion), c.CassandraName, c.Region, s.Ago(c.CreateTime))
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func clusterList(a *cli.App) *cobra.Command {
@@ -47,12 +47,12 @@ func clusterList(a *cli.App) *cobra.Command {
 }
 
 // clustersWithStatus shows people each cluster's verdict in place of "active", which would pass for healthy.
-func clustersWithStatus(s *cli.Session, clusters []api.Cluster) ui.View {
+func clustersWithStatus(s *cli.Session, clusters []api.Cluster) term.View {
 	if s.Format() != "table" {
 		return clustersView(s, clusters)
 	}
 
-	titles, styles := map[string]string{}, map[string]ui.Style{}
+	titles, styles := map[string]string{}, map[string]term.Style{}
 	for _, summary := range ReadSummaries(s.Cmd.Context(), s, s.NameIn("clusters", "-")) {
 		titles[summary.Cluster], styles[verdictOf(summary).Title] = verdictOf(summary).Title, verdictStyle(summary)
 	}
@@ -61,7 +61,7 @@ func clustersWithStatus(s *cli.Session, clusters []api.Cluster) ui.View {
 	}
 
 	view := clustersView(s, clusters)
-	view.Table.Columns[1].Style = func(title string) ui.Style { return styles[title] }
+	view.Table.Columns[1].Style = func(title string) term.Style { return styles[title] }
 	return view
 }
 

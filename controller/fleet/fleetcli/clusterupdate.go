@@ -6,7 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func clusterUpdate(a *cli.App) *cobra.Command {
@@ -20,6 +20,6 @@ func clusterUpdate(a *cli.App) *cobra.Command {
 	return a.OnCluster(c, func(s *cli.Session, name string) error {
 		r := op.UpdateCluster(name, api.ClusterChange{CassandraName: cli.Given(s, "cassandra-name", cassandraName, nil),
 			Region: cli.Given(s, "region", region, nil)})
-		return cli.PrintSend(s, r, func(s *cli.Session, v api.Cluster) ui.View { return clustersView(s, []api.Cluster{v}) })
+		return cli.PrintSend(s, r, func(s *cli.Session, v api.Cluster) term.View { return clustersView(s, []api.Cluster{v}) })
 	})
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
@@ -173,7 +173,7 @@ func failedBeforeInstall(n api.Node, generation int, err error) bool {
 }
 
 func reportReissue(s *cli.Session, all []reissued) error {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "RESULT"}, {Name: "SECONDS", Right: true}, {Name: "DETAIL"}}}
+	t := &term.Table{Columns: []term.Column{{Name: "NODE"}, {Name: "RESULT"}, {Name: "SECONDS", Right: true}, {Name: "DETAIL"}}}
 	var items []any
 	good := 0
 	for _, r := range all {
@@ -183,7 +183,7 @@ func reportReissue(s *cli.Session, all []reissued) error {
 			good++
 		}
 	}
-	if err := s.Print(ui.View{Object: all, Items: items, Table: t, Name: func(i any) string { return i.(reissued).Node }}); err != nil {
+	if err := s.Print(term.View{Object: all, Items: items, Table: t, Name: func(i any) string { return i.(reissued).Node }}); err != nil {
 		return err
 	}
 	if good < len(all) {

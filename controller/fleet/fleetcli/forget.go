@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // forgetCommand takes a removed node, or a cluster without nodes, out of every list.
@@ -31,6 +31,6 @@ func forgetCommand(a *cli.App, noun string) *cobra.Command {
 		if _, _, err := cli.SendConfirmed(s, forget(name, api.ReasonBody{Reason: s.Reason})); err != nil || s.DryRun {
 			return err
 		}
-		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "forgotten"}, Text: cli.Short(name) + " is forgotten\n"})
+		return s.Print(term.View{Object: map[string]string{"name": name, "state": "forgotten"}, Text: cli.Short(name) + " is forgotten\n"})
 	})
 }

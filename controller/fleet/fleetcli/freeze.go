@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
@@ -99,5 +99,5 @@ func freeze(s *cli.Session, noun, verb, name string, until time.Time) error {
 	if s.DryRun {
 		text = ""
 	}
-	return s.Print(ui.View{Object: raw, Prose: true, Text: text})
+	return s.Print(term.View{Object: raw, Prose: true, Text: text})
 }

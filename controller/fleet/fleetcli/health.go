@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func clusterHealth(a *cli.App) *cobra.Command {
@@ -29,7 +29,7 @@ func clusterHealth(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.Print(ui.View{Object: raw, Table: healthTable(s, v), Note: healthNote(v)}); err != nil {
+		if err := s.Print(term.View{Object: raw, Table: healthTable(s, v), Note: healthNote(v)}); err != nil {
 			return err
 		}
 		sayWork(s, name)
@@ -98,8 +98,8 @@ func allAnswered(v api.RingHealth, look int) bool {
 	return true
 }
 
-func healthTable(s *cli.Session, v api.RingHealth) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "MEMBER"}, {Name: "ADDRESS"}, {Name: "GOSSIP"}, {Name: "LOCAL_QUORUM"},
+func healthTable(s *cli.Session, v api.RingHealth) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "MEMBER"}, {Name: "ADDRESS"}, {Name: "GOSSIP"}, {Name: "LOCAL_QUORUM"},
 		{Name: "QUORUM"}, {Name: "ALL"}, {Name: "AT WORK"}, {Name: "ANSWERED"}, {Name: "HOST ID", Wide: true}}}
 	for _, m := range v.Members {
 		name := resource.Last(m.Node)

@@ -10,16 +10,16 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func joinTokens(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "join-tokens [NAME]", Short: "List the join tokens of a cluster", Args: cobra.MaximumNArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.ClusterNames), Example: "  csm cluster join-tokens prod-eu"}
 	return a.OnCluster(c, func(s *cli.Session, name string) error {
-		columns := []ui.Column{{Name: "TOKEN"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
+		columns := []term.Column{{Name: "TOKEN"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
 			{Name: "USED", Right: true}, {Name: "EXPIRES"}, {Name: "BY"}, {Name: "CONFIRMED", Wide: true}}
 		return cli.PrintList(s, op.ListJoinTokens(name), columns, func(t api.JoinToken) []string {
 			return []string{resource.Last(t.Name), cli.Pick(strings.Join(t.Networks, ","), resource.Last(t.Node)),
@@ -94,7 +94,7 @@ func createToken(s *cli.Session, r op.Request[api.JoinToken], node string, p pas
 		return err
 	}
 	if s.DryRun || s.Format() == "name" {
-		return s.Print(ui.View{Object: raw})
+		return s.Print(term.View{Object: raw})
 	}
 	if s.Machine() {
 		return printTokenObject(s, raw, p)
@@ -104,7 +104,7 @@ func createToken(s *cli.Session, r op.Request[api.JoinToken], node string, p pas
 		return err
 	}
 	_, err = fmt.Fprint(s.Out, lines)
-	s.Say("# the token is shown once and expires in %s", ui.Span(t.ExpireTime.Sub(t.CreateTime)))
+	s.Say("# the token is shown once and expires in %s", term.Span(t.ExpireTime.Sub(t.CreateTime)))
 	return err
 }
 
@@ -124,7 +124,7 @@ func printTokenObject(s *cli.Session, raw json.RawMessage, p paste) error {
 		object["controllers"] = p.controllers
 	}
 	object["cluster"] = resource.Parent(fmt.Sprint(object["name"]))
-	return s.Print(ui.View{Object: object})
+	return s.Print(term.View{Object: object})
 }
 
 func revokeToken(a *cli.App) *cobra.Command {
@@ -139,8 +139,8 @@ func revokeToken(a *cli.App) *cobra.Command {
 			return fault.New(fault.Invalid, "usage", "this is the token's secret, not its ID").Do("see `csm cluster join-tokens`")
 		}
 
-		return cli.PrintSend(s, op.RevokeJoinToken(resource.JoinToken(cluster, args[0])), func(_ *cli.Session, t api.JoinToken) ui.View {
-			return ui.View{Text: resource.Last(t.Name) + " is " + t.State + "\n"}
+		return cli.PrintSend(s, op.RevokeJoinToken(resource.JoinToken(cluster, args[0])), func(_ *cli.Session, t api.JoinToken) term.View {
+			return term.View{Text: resource.Last(t.Name) + " is " + t.State + "\n"}
 		})
 	})
 }
@@ -167,5 +167,5 @@ func possessionLines(s *cli.Session, node string, p paste) error {
 	if err != nil {
 		return err
 	}
-	return s.Print(ui.View{Object: map[string]any{"node": node, "method": "possession", "lines": lines}, Text: lines})
+	return s.Print(term.View{Object: map[string]any{"node": node, "method": "possession", "lines": lines}, Text: lines})
 }

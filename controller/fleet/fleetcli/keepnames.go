@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func clusterKeepNames(a *cli.App) *cobra.Command {
@@ -56,7 +56,7 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 			effects = append(effects, cli.Short(node)+": gets a new certificate now")
 		}
 		if len(effects) == 0 {
-			return s.Print(ui.View{Object: added, Text: cli.Short(name) + ": no name is missing\n"})
+			return s.Print(term.View{Object: added, Text: cli.Short(name) + ": no name is missing\n"})
 		}
 		text := strings.Join(effects, "\n") + "\n"
 		if err := s.Confirm(cli.Change{Verb: "keep-names", Name: name, Etag: text, Effects: effects}); err != nil {
@@ -75,7 +75,7 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 		if s.DryRun {
 			return nil
 		}
-		return s.Print(ui.View{Object: added, Text: text})
+		return s.Print(term.View{Object: added, Text: text})
 	})
 }
 
@@ -141,9 +141,9 @@ func warnOfHostNames(s *cli.Session, r api.Readiness) {
 		for _, f := range n.Findings {
 			switch f.Code {
 			case "host-name-refused":
-				s.Say("warning: %s: %s", cli.Short(n.Node), ui.OneLine(f.Message+"; "+f.Remedy))
+				s.Say("warning: %s: %s", cli.Short(n.Node), term.OneLine(f.Message+"; "+f.Remedy))
 			case "host-name-unconfirmed", "host-names-unknown":
-				s.Say("warning: %s: %s", cli.Short(n.Node), ui.OneLine(f.Message))
+				s.Say("warning: %s: %s", cli.Short(n.Node), term.OneLine(f.Message))
 			}
 		}
 	}

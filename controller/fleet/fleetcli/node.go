@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Node is the noun node.
@@ -33,8 +33,8 @@ func Node(a *cli.App) *cobra.Command {
 	return c
 }
 
-func nodesView(s *cli.Session, ns []api.Node) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
+func nodesView(s *cli.Session, ns []api.Node) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
 		{Name: "MODE", Style: cli.StateStyle}, {Name: "CONNECTED", Style: cli.StateStyle}, {Name: "DC/RACK"},
 		{Name: "STORES", Style: cli.StateStyle}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "NAMES", Wide: true},
 		{Name: "CASSANDRA", Wide: true}, {Name: "AGENT", Wide: true}, {Name: "WHY"}}}
@@ -58,7 +58,7 @@ func nodesView(s *cli.Session, ns []api.Node) ui.View {
 			strings.Trim(n.Instance.Datacenter+"/"+n.Instance.Rack, "/"), stores, s.Ago(until),
 			cli.NamesCell(n.Names.DNS, n.Names.IPs), n.Instance.Version, n.Agent.Version, plainWhy(n.Why))
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func nodeList(a *cli.App) *cobra.Command {
@@ -118,9 +118,9 @@ func awaitedOfNode(n api.Node) string {
 
 func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 	if f := s.Format(); f != "table" && f != "wide" {
-		return s.Print(ui.View{Object: raw})
+		return s.Print(term.View{Object: raw})
 	}
-	var p ui.Pairs
+	var p term.Pairs
 	p.Add("node", "%s", n.Name)
 	p.Add("why", "%s", plainWhy(n.Why))
 	p.Add("state", "%s", strings.TrimSpace(n.State+"  "+n.StateReason))
@@ -151,11 +151,11 @@ func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 	for _, c := range problemsOf(n) {
 		p.Add(c.Severity, "%s", strings.TrimSpace(c.Message+"\n"+c.Remedy))
 	}
-	if err := s.Print(ui.View{Pairs: p}); err != nil || len(n.Stores) == 0 {
+	if err := s.Print(term.View{Pairs: p}); err != nil || len(n.Stores) == 0 {
 		return err
 	}
 	fmt.Fprintln(s.Out)
-	t := &ui.Table{Columns: []ui.Column{{Name: "STORE"}, {Name: "FORMAT"}, {Name: "STATE", Style: cli.StateStyle},
+	t := &term.Table{Columns: []term.Column{{Name: "STORE"}, {Name: "FORMAT"}, {Name: "STATE", Style: cli.StateStyle},
 		{Name: "LEAF"}, {Name: "PROVEN"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "RENEWS"},
 		{Name: "GENERATION"}, {Name: "KEYSTORE"}, {Name: "TRUSTSTORE", Wide: true}, {Name: "DETAIL", Wide: true}}}
 	for _, st := range n.Stores {
@@ -166,7 +166,7 @@ func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 		t.Add(resource.Last(st.Name), st.Format, st.State, cli.Finger(st.LeafSHA256), cli.Finger(st.ProvenSHA256),
 			s.Ago(st.NotAfter), s.Ago(st.RenewAt), gen, st.KeystorePath, st.TruststorePath, st.Detail)
 	}
-	return s.Print(ui.View{Table: t})
+	return s.Print(term.View{Table: t})
 }
 
 func verifiersText(node string, verifiers []api.PortVerifier) string {
@@ -220,7 +220,7 @@ func changeState(s *cli.Session, name string, r op.Request[api.Node]) error {
 	if err != nil {
 		return err
 	}
-	return s.PrintRaw(raw, ui.View{Text: fmt.Sprintf("%s is %s\n", cli.Short(name), n.State)})
+	return s.PrintRaw(raw, term.View{Text: fmt.Sprintf("%s is %s\n", cli.Short(name), n.State)})
 }
 
 func nodeMoves(a *cli.App) *cobra.Command {
@@ -238,7 +238,7 @@ func nodeMoves(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "BEGAN"}, {Name: "STORE"}, {Name: "KIND"},
+		t := &term.Table{Columns: []term.Column{{Name: "BEGAN"}, {Name: "STORE"}, {Name: "KIND"},
 			{Name: "OUTCOME", Style: cli.StateStyle}, {Name: "BEFORE"}, {Name: "AFTER"}, {Name: "TOOK", Right: true},
 			{Name: "PROVED BY"}, {Name: "DETAIL", Wide: true}}}
 		for _, m := range items {
@@ -249,7 +249,7 @@ func nodeMoves(a *cli.App) *cobra.Command {
 			t.Add(s.Ago(m.OpenTime), resource.Last(m.Store), m.Kind, cli.Pick(m.Outcome, m.State), cli.Finger(m.BeforeSHA256),
 				cli.Finger(m.AfterSHA256), took, proofsCell(m.Proofs), m.Detail)
 		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return s.Print(term.View{Object: doc, Items: raws, Table: t})
 	})
 }
 
@@ -283,7 +283,7 @@ func nodeRenew(a *cli.App) *cobra.Command {
 			return err
 		}
 		if !s.Wait || s.DryRun {
-			return s.Print(ui.View{Object: raw, Prose: true, Text: fmt.Sprintf("%s: %s\n", cli.Short(name), plainWhy(r.Node.Why)),
+			return s.Print(term.View{Object: raw, Prose: true, Text: fmt.Sprintf("%s: %s\n", cli.Short(name), plainWhy(r.Node.Why)),
 				Name: func(any) string { return name }})
 		}
 		n, raw, err := waitForNode(s, name, store, r)

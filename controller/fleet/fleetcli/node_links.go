@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func nodeCycleLinks(a *cli.App) *cobra.Command {
@@ -49,8 +49,8 @@ func nodeCycleLinks(a *cli.App) *cobra.Command {
 	})
 }
 
-func linksText(name string, raw json.RawMessage, text string) ui.View {
-	return ui.View{Object: raw, Text: text + "\n", Name: func(any) string { return name }}
+func linksText(name string, raw json.RawMessage, text string) term.View {
+	return term.View{Object: raw, Text: text + "\n", Name: func(any) string { return name }}
 }
 
 // oldLinks describes a node's old connections in one sentence.

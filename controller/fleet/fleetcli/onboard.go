@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func clusterOnboard(a *cli.App) *cobra.Command {
@@ -26,7 +26,7 @@ func clusterOnboard(a *cli.App) *cobra.Command {
 		if err != nil || s.DryRun {
 			return err
 		}
-		return s.Print(ui.View{Object: raw,
+		return s.Print(term.View{Object: raw,
 			Text: fmt.Sprintf("%s: its stores of another CA take our anchors, one node at a time: csm node list -c %[1]s\n", cli.Short(name))})
 	})
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 var gravities = []string{string(readiness.Blocker), string(readiness.Error), string(readiness.Warning), string(readiness.Info)}
@@ -70,9 +70,9 @@ func only(nodes []api.NodeReport, name string) []api.NodeReport {
 // printReadiness shows equal findings of several nodes as one line: a ring tends to have the same fault everywhere.
 func printReadiness(s *cli.Session, cluster string, r api.Readiness, raw any, shown []string) error {
 	if s.Machine() || s.Format() == "name" {
-		return s.Print(ui.View{Object: raw})
+		return s.Print(term.View{Object: raw})
 	}
-	var p ui.Pairs
+	var p term.Pairs
 	p.Add("cluster", "%s", cli.Short(cluster))
 	p.Add("ready", "%d of %d nodes", r.Ready, r.Total)
 	p.Add("findings", "blockers %d, errors %d, warnings %d", r.Blockers, r.Errors, r.Warnings)
@@ -80,10 +80,10 @@ func printReadiness(s *cli.Session, cluster string, r api.Readiness, raw any, sh
 	for _, u := range gatherUnseen(r.Nodes) {
 		p.Add("unseen", "%s", u)
 	}
-	if err := s.Print(ui.View{Pairs: p}); err != nil {
+	if err := s.Print(term.View{Pairs: p}); err != nil {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "SEVERITY", Style: gravityStyle}, {Name: "NODES"}, {Name: "FINDING"},
+	t := &term.Table{Columns: []term.Column{{Name: "SEVERITY", Style: gravityStyle}, {Name: "NODES"}, {Name: "FINDING"},
 		{Name: "WHAT"}, {Name: "SHOWN BY", Wide: true}, {Name: "DO"}}}
 	for _, g := range gatherFindings(r.Nodes, shown) {
 		code := g.Code
@@ -94,7 +94,7 @@ func printReadiness(s *cli.Session, cluster string, r api.Readiness, raw any, sh
 	}
 	if len(t.Rows) > 0 {
 		fmt.Fprintln(s.Out)
-		if err := s.Print(ui.View{Table: t}); err != nil {
+		if err := s.Print(term.View{Table: t}); err != nil {
 			return err
 		}
 	}
@@ -125,7 +125,7 @@ func printExpiries(s *cli.Session, nodes []api.NodeReport) error {
 		return nil
 	}
 	slices.SortStableFunc(ends, func(a, b *end) int { return a.NotAfter.Compare(b.NotAfter) })
-	t := &ui.Table{Columns: []ui.Column{{Name: "EXPIRES", Style: cli.Expiry}, {Name: "ON"}, {Name: "KIND"},
+	t := &term.Table{Columns: []term.Column{{Name: "EXPIRES", Style: cli.Expiry}, {Name: "ON"}, {Name: "KIND"},
 		{Name: "SUBJECT"}, {Name: "NODES"}, {Name: "FILE", Wide: true}, {Name: "SHA256", Wide: true}}}
 	for i, e := range ends {
 		if i == 20 && s.Format() != "wide" {
@@ -136,7 +136,7 @@ func printExpiries(s *cli.Session, nodes []api.NodeReport) error {
 			cli.Finger(e.SHA256))
 	}
 	fmt.Fprintln(s.Out)
-	return s.Print(ui.View{Table: t})
+	return s.Print(term.View{Table: t})
 }
 
 type gathered struct {
@@ -187,12 +187,12 @@ func gatherUnseen(nodes []api.NodeReport) []string {
 	return order
 }
 
-func gravityStyle(cell string) ui.Style {
+func gravityStyle(cell string) term.Style {
 	switch readiness.Severity(cell) {
 	case readiness.Blocker, readiness.Error:
-		return ui.Bad
+		return term.Bad
 	case readiness.Warning:
-		return ui.Warn
+		return term.Warn
 	}
-	return ui.Plain
+	return term.Plain
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Request is the noun join-request: hosts that ask to join.
@@ -27,8 +27,8 @@ func requestName(s *cli.Session, arg string) string {
 	return resource.JoinRequest(s.Target.Tenant, arg)
 }
 
-func requestTable(s *cli.Session, rs []api.JoinRequest) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "REQUEST"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
+func requestTable(s *cli.Session, rs []api.JoinRequest) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "REQUEST"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
 		{Name: "METHOD", Wide: true}, {Name: "FROM"}, {Name: "SINCE"}, {Name: "NAMES", Wide: true}, {Name: "BY", Wide: true},
 		{Name: "WHY"}}}
 	for _, r := range rs {
@@ -69,7 +69,7 @@ func listRequests(s *cli.Session, all bool) error {
 			return err
 		}
 	}
-	return s.Print(ui.View{Object: doc, Items: raws, Table: requestTable(s, items)})
+	return s.Print(term.View{Object: doc, Items: raws, Table: requestTable(s, items)})
 }
 
 func requestGet(a *cli.App) *cobra.Command {
@@ -81,8 +81,8 @@ func requestGet(a *cli.App) *cobra.Command {
 	})
 }
 
-func requestDetails(_ *cli.Session, r api.JoinRequest) ui.View {
-	var p ui.Pairs
+func requestDetails(_ *cli.Session, r api.JoinRequest) term.View {
+	var p term.Pairs
 	p.Add("request", "%s", r.Name)
 	p.Add("node", "%s", cli.Short(r.Node))
 	p.Add("state", "%s", strings.TrimSpace(r.State+"  "+resource.ActorName(r.Decider)+"  "+r.Reason))
@@ -98,7 +98,7 @@ func requestDetails(_ *cli.Session, r api.JoinRequest) ui.View {
 		p.Add("attested", "%s", strings.Join(append(r.Attested.DNS, r.Attested.IPs...), ", "))
 		p.Add("key in use", "%s", r.CassandraKeySHA256)
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 // evidence is what the join was believed by, in one line.
@@ -128,7 +128,7 @@ func decide(s *cli.Session, decision op.Request[api.JoinRequest]) error {
 	if err != nil {
 		return err
 	}
-	return s.PrintRaw(raw, ui.View{Table: requestTable(s, []api.JoinRequest{r})})
+	return s.PrintRaw(raw, term.View{Table: requestTable(s, []api.JoinRequest{r})})
 }
 
 // nodeApprove approves the one pending request of a node.

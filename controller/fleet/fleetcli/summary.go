@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // maxCauses keeps a cluster's summary on one screen.
@@ -40,11 +40,11 @@ func ReadSummaries(ctx context.Context, s *cli.Session, cluster string) []api.Cl
 }
 
 // SummaryTable has one line for each cluster, with its verdict.
-func SummaryTable(s *cli.Session, all []api.ClusterSummary) *ui.Table {
-	styles := map[string]ui.Style{}
-	answer := ui.Column{Name: "VERDICT", Style: func(title string) ui.Style { return styles[title] }}
+func SummaryTable(s *cli.Session, all []api.ClusterSummary) *term.Table {
+	styles := map[string]term.Style{}
+	answer := term.Column{Name: "VERDICT", Style: func(title string) term.Style { return styles[title] }}
 
-	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, answer, {Name: "RUNNING", Right: true}, {Name: "PROBLEMS", Right: true},
+	t := &term.Table{Columns: []term.Column{{Name: "CLUSTER"}, answer, {Name: "RUNNING", Right: true}, {Name: "PROBLEMS", Right: true},
 		{Name: "NEXT EXPIRY", Style: cli.Expiry}, {Name: "IN PROGRESS"}}}
 	for _, c := range all {
 		word := verdictOf(c).Title
@@ -59,8 +59,8 @@ func verdictOf(c api.ClusterSummary) api.ClusterVerdict {
 	return *cmp.Or(c.Verdict, &api.ClusterVerdict{})
 }
 
-func verdictStyle(c api.ClusterSummary) ui.Style {
-	return map[string]ui.Style{"ok": ui.Good, "warn": ui.Warn, "bad": ui.Bad}[verdictOf(c).Tone]
+func verdictStyle(c api.ClusterSummary) term.Style {
+	return map[string]term.Style{"ok": term.Good, "warn": term.Warn, "bad": term.Bad}[verdictOf(c).Tone]
 }
 
 // VerdictLines has one sentence for each cluster that needs attention, or that CSM is changing.
@@ -68,10 +68,10 @@ func VerdictLines(all []api.ClusterSummary) (text string) {
 	for _, c := range all {
 		needsAttention := verdictOf(c).Tone == "bad" || verdictOf(c).Tone == "warn"
 		if needsAttention || verdictOf(c).State == "changing" {
-			text += ui.OneLine(verdictOf(c).Text) + "\n"
+			text += term.OneLine(verdictOf(c).Text) + "\n"
 		}
 		if hidesWeakness(c) {
-			text += ui.OneLine(c.Safety.Text) + "\n"
+			text += term.OneLine(c.Safety.Text) + "\n"
 		}
 	}
 
@@ -89,7 +89,7 @@ func sayWork(s *cli.Session, cluster string) {
 
 	for _, c := range ReadSummaries(s.Cmd.Context(), s, cluster) {
 		if len(c.Work) > 0 && c.Verdict != nil {
-			s.Say("%s. %s", c.Verdict.Title, ui.OneLine(c.Verdict.Text))
+			s.Say("%s. %s", c.Verdict.Title, term.OneLine(c.Verdict.Text))
 		}
 	}
 }
@@ -142,16 +142,16 @@ func showCluster(s *cli.Session, name string) error {
 		}
 		fmt.Fprintln(s.Out)
 	}
-	if err := s.Print(ui.View{Pairs: summaryPairs(s, c, summaries[0])}); err != nil {
+	if err := s.Print(term.View{Pairs: summaryPairs(s, c, summaries[0])}); err != nil {
 		return err
 	}
-	return s.Print(ui.View{Prose: true, Text: describeProblems(s, summaries[0])})
+	return s.Print(term.View{Prose: true, Text: describeProblems(s, summaries[0])})
 }
 
-func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.Pairs) {
+func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p term.Pairs) {
 	p.Add("cluster", "%s", resource.Last(c.Name))
 	if sum.Verdict != nil {
-		p.Add("verdict", "%s\n%s", sum.Verdict.Title, ui.OneLine(sum.Verdict.Text))
+		p.Add("verdict", "%s\n%s", sum.Verdict.Title, term.OneLine(sum.Verdict.Text))
 	}
 	if hidesWeakness(sum) || sum.Safety != nil && s.Format() == "wide" {
 		p.Add("safety", "%s", describeSafety(sum.Safety))

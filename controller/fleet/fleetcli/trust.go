@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func ruleText(r *api.Rule) string {
@@ -48,8 +48,8 @@ func trustDomainOf(cluster string) string {
 	return resource.TrustDomain(resource.Segment(cluster, "tenants"), resource.Last(cluster))
 }
 
-func anchorTable(s *cli.Session, anchors []api.Anchor) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "TRUST"}, {Name: "ANCHOR"}, {Name: "KIND"},
+func anchorTable(s *cli.Session, anchors []api.Anchor) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "TRUST"}, {Name: "ANCHOR"}, {Name: "KIND"},
 		{Name: "STATE", Style: cli.StateStyle}, {Name: "SUBJECT"}, {Name: "CA EXPIRES", Style: cli.Expiry},
 		{Name: "OWNER"}, {Name: "JOIN UNTIL", Style: cli.Expiry}, {Name: "RULE"}, {Name: "REASON", Wide: true}, {Name: "BY", Wide: true}}}
 	for _, x := range anchors {
@@ -67,12 +67,12 @@ func trustList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the trust anchors of all clusters", Args: cobra.NoArgs,
 		Example: "  csm cluster trust list\n  csm cluster trust list -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return cli.PrintItems(s, op.ListTrustDomains(s.TenantName()), 0, func(s *cli.Session, items []api.TrustDomain) ui.View {
+		return cli.PrintItems(s, op.ListTrustDomains(s.TenantName()), 0, func(s *cli.Session, items []api.TrustDomain) term.View {
 			var all []api.Anchor
 			for _, d := range items {
 				all = append(all, d.Anchors...)
 			}
-			return ui.View{Table: anchorTable(s, all)}
+			return term.View{Table: anchorTable(s, all)}
 		})
 	})
 }
@@ -82,8 +82,8 @@ func trustGet(a *cli.App) *cobra.Command {
 		ValidArgsFunction: cli.Complete(a, cli.InTenant(op.ListTrustDomains)),
 		Example:           "  csm cluster trust get prod-eu\n  csm cluster trust get prod-eu -o json"}
 	return a.On(c, TrustName, func(s *cli.Session, name string) error {
-		return cli.PrintGet(s, op.GetTrustDomain(name), func(s *cli.Session, d api.TrustDomain) ui.View {
-			return ui.View{Table: anchorTable(s, d.Anchors)}
+		return cli.PrintGet(s, op.GetTrustDomain(name), func(s *cli.Session, d api.TrustDomain) term.View {
+			return term.View{Table: anchorTable(s, d.Anchors)}
 		})
 	})
 }
@@ -121,8 +121,8 @@ func anchorAdd(a *cli.App) *cobra.Command {
 			return err
 		}
 		body := api.AnchorBody{PEM: pem, Owner: owner, Reason: s.Reason, ExpireTime: end, Rule: &rule}
-		return cli.PrintSend(s, op.AddAnchor(name, body), func(s *cli.Session, v api.Anchor) ui.View {
-			return ui.View{Table: anchorTable(s, []api.Anchor{v}), Note: "compare its SHA-256 with the owner's: " + v.SHA256}
+		return cli.PrintSend(s, op.AddAnchor(name, body), func(s *cli.Session, v api.Anchor) term.View {
+			return term.View{Table: anchorTable(s, []api.Anchor{v}), Note: "compare its SHA-256 with the owner's: " + v.SHA256}
 		})
 	})
 }
@@ -166,7 +166,7 @@ func anchorRemove(a *cli.App) *cobra.Command {
 		if err != nil || s.DryRun {
 			return err
 		}
-		return s.Print(ui.View{Object: raw, Text: "removed " + cli.Finger(x.SHA256) + "\n"})
+		return s.Print(term.View{Object: raw, Text: "removed " + cli.Finger(x.SHA256) + "\n"})
 	})
 }
 

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Why is the command why.
@@ -69,7 +69,7 @@ func explainNode(s *cli.Session, arg string) error {
 	if n.Why != nodehealth.AllWell && !s.Machine() {
 		text += describeClusterErrors(s, resource.Parent(name), n.Why)
 	}
-	return s.Print(ui.View{Object: raw, Prose: true, Text: text})
+	return s.Print(term.View{Object: raw, Prose: true, Text: text})
 }
 
 // plainWhy gives people a plain word for nodehealth.AllWell, which is the text of the API.

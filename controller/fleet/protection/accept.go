@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -59,7 +59,7 @@ func (c Cluster) Acceptance(number int) (_ *clusterv1.AcceptPort, reports []stri
 		if int(g.number) != number || g.IsSettled() {
 			continue
 		}
-		if g.nodes[0].isJMXDoor(g.port) && slices.Contains(c.Required(), tlschange.JMXClosed) {
+		if g.nodes[0].isJMXDoor(g.port) && slices.Contains(c.Required(), nodeconfig.JMXClosed) {
 			return nil, nil, fault.New(fault.Refused, "protection-required", "port %d is the JMX that the protection jmx requires closed", number).
 				Do("run `csm protection lower %s --protection jmx --reason ...` first", id)
 		}
@@ -79,7 +79,7 @@ func (c Cluster) Acceptance(number int) (_ *clusterv1.AcceptPort, reports []stri
 }
 
 func applyAccept(a *state.Apply, c *clusterv1.AcceptPort) (*clusterv1.Empty, error) {
-	if err := record.ScopeExists(a, c.Cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, c.Cluster); err != nil {
 		return nil, err
 	}
 	d, err := Read(a.Context(), a.Querier(), c.Cluster)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 var backupsLockedOut = health.Define(health.Kind{Type: "backups-locked-out", Scope: health.Node, Severity: health.Error, Advice: true,
@@ -19,8 +19,8 @@ func (n Node) lockedOutBackups(required []string) []health.Condition {
 	}
 
 	const edit = "; then unpack the file on the node, and run its `run.sh --edit /etc/medusa/medusa.ini`. If you do not use Medusa, remove medusa.ini"
-	lacksTLS := slices.Contains(required, tlschange.ClientTLS) && !medusa.HasTls
-	lacksJMXLogin := slices.Contains(required, tlschange.JMXLogin) && !medusa.HasJmxLogin
+	lacksTLS := slices.Contains(required, nodeconfig.ClientTLS) && !medusa.HasTls
+	lacksJMXLogin := slices.Contains(required, nodeconfig.JMXLogin) && !medusa.HasJmxLogin
 
 	cause := ""
 	if medusa.Problem != "" {

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 func TestAMedusaThatCannotReachItsNodeIsReported(t *testing.T) {
-	tls, both := []string{tlschange.ClientTLS}, []string{tlschange.ClientTLS, tlschange.JMXLogin}
+	tls, both := []string{nodeconfig.ClientTLS}, []string{nodeconfig.ClientTLS, nodeconfig.JMXLogin}
 
 	for name, c := range map[string]struct {
 		medusa   *agentv1.MedusaFacts
@@ -20,7 +20,7 @@ func TestAMedusaThatCannotReachItsNodeIsReported(t *testing.T) {
 		"an unread file":    {&agentv1.MedusaFacts{}, both, ""},
 		"no TLS":            {&agentv1.MedusaFacts{IsRead: true}, tls, "its backups fail"},
 		"its agent fails":   {&agentv1.MedusaFacts{IsRead: true, AgentServes: true, Problem: "no role"}, tls, "no role"},
-		"no need of TLS":    {&agentv1.MedusaFacts{IsRead: true}, []string{tlschange.AuditLogOn}, ""},
+		"no need of TLS":    {&agentv1.MedusaFacts{IsRead: true}, []string{nodeconfig.AuditLogOn}, ""},
 		"its own settings":  {&agentv1.MedusaFacts{IsRead: true, HasTls: true}, tls, ""},
 		"no login to JMX":   {&agentv1.MedusaFacts{IsRead: true, HasTls: true}, both, "its backups are empty"},
 		"all that it needs": {&agentv1.MedusaFacts{IsRead: true, HasTls: true, HasJmxLogin: true}, both, ""},

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -64,11 +64,11 @@ func ReadCluster(ctx context.Context, q state.Querier, name string, now time.Tim
 		return c, err
 	}
 
-	nodes, err := move.Standings(ctx, q, name, now)
+	nodes, err := storeupdate.Standings(ctx, q, name, now)
 	if err != nil {
 		return c, fmt.Errorf("read the nodes of %s: %w", name, err)
 	}
-	nodes = slices.DeleteFunc(nodes, func(n move.Standing) bool { return n.Incarnation == 0 || n.Agent == record.Revoked })
+	nodes = slices.DeleteFunc(nodes, func(n storeupdate.Standing) bool { return n.Incarnation == 0 || n.Agent == fleetdb.Revoked })
 
 	c.Nodes = NewCluster(name, c.Declared, nodesOf(nodes), now).Nodes
 	return c, nil
@@ -82,7 +82,7 @@ func (c Cluster) Available(names []string) []string {
 	return names
 }
 
-func nodesOf(standings []move.Standing) (nodes []*Node) {
+func nodesOf(standings []storeupdate.Standing) (nodes []*Node) {
 	for _, n := range standings {
 		nodes = append(nodes, &Node{Name: n.Node, Connected: n.Connected, Running: n.Running, Facts: n.Migration, Version: n.Version,
 			Datacenter: n.Datacenter})
@@ -135,7 +135,7 @@ func (c Cluster) forgotten() []string {
 }
 
 // Model returns the settings from which a repair takes its values.
-func (c Cluster) Model() tlschange.Settings {
+func (c Cluster) Model() nodeconfig.Settings {
 	if len(c.forgotten()) > 0 {
 		return c.strongest().Raised(c.Required(), usual)
 	}
@@ -143,7 +143,7 @@ func (c Cluster) Model() tlschange.Settings {
 }
 
 // strongest returns the running settings that give the most protections.
-func (c Cluster) strongest() (best tlschange.Settings) {
+func (c Cluster) strongest() (best nodeconfig.Settings) {
 	for _, n := range c.Nodes {
 		if s := n.running(); s != nil && len(c.Available(s.Protections())) >= len(c.Available(best.Protections())) {
 			best = *s
@@ -168,25 +168,25 @@ func (n Node) laterList(d Declared) []string {
 }
 
 // usual has the values of `csm cluster secure`. They stand in for a model that a restore has lost.
-var usual = tlschange.Secured(Doors...).WithoutAddedOptions()
+var usual = nodeconfig.Secured(Doors...).WithoutAddedOptions()
 
 // obeys returns the protections that the node must have, and their values.
-func (n Node) obeys(d Declared) (required []string, model tlschange.Settings) {
+func (n Node) obeys(d Declared) (required []string, model nodeconfig.Settings) {
 	if later := n.laterList(d); len(later) > 0 {
 		return Effective(later), usual
 	}
-	if d.Requires(tlschange.LocalLogins) && n.isExempt(tlschange.LocalLogins) {
+	if d.Requires(nodeconfig.LocalLogins) && n.isExempt(nodeconfig.LocalLogins) {
 		return OutsideSmallDatacenters(d.Required), d.Model
 	}
 	return d.Required, d.Model
 }
 
 // running returns nil if Cassandra is stopped or its settings are unknown.
-func (n Node) running() *tlschange.Settings {
+func (n Node) running() *nodeconfig.Settings {
 	if !n.Running {
 		return nil
 	}
-	return tlschange.FromProto(n.Facts.GetRunning())
+	return nodeconfig.FromProto(n.Facts.GetRunning())
 }
 
 func (n Node) proof(name string) *agentv1.ProtectionProof {
@@ -210,7 +210,7 @@ func (n Node) has(name string) (has, known bool) {
 	if n.Running && n.door(name).GetClosed() { // perhaps by the operator's own settings
 		return true, true
 	}
-	if name == tlschange.PostQuantum && n.cannotBeHybrid() {
+	if name == nodeconfig.PostQuantum && n.cannotBeHybrid() {
 		return false, true
 	}
 	if n.door(name) == nil && slices.Contains(Doors, name) {
@@ -229,7 +229,7 @@ func (n Node) lacks(name string) bool {
 
 // canTry recognises an agent that knows the extras by a door that came with them.
 func (n Node) canTry(name string) bool {
-	return !slices.Contains(extras, name) || n.door(tlschange.Endpoints) != nil
+	return !slices.Contains(extras, name) || n.door(nodeconfig.Endpoints) != nil
 }
 
 // whyUntested returns "" if a recent attempt has a result.
@@ -252,10 +252,10 @@ func (n Node) whyUntested(name string, now time.Time) string {
 }
 
 // weakerKeys returns the changes that would give the node's cassandra.yaml the required protections.
-func (n Node) weakerKeys(required []string, model tlschange.Settings) []tlschange.KeyChange {
-	file := tlschange.FromProto(n.Facts.GetFile())
+func (n Node) weakerKeys(required []string, model nodeconfig.Settings) []nodeconfig.KeyChange {
+	file := nodeconfig.FromProto(n.Facts.GetFile())
 	if file == nil {
 		return nil
 	}
-	return tlschange.Differences(*file, file.Raised(required, model))
+	return nodeconfig.Differences(*file, file.Raised(required, model))
 }

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -33,7 +33,7 @@ func Module() state.Module {
 }
 
 func readExisting(a *state.Apply, cluster string) (Cluster, error) {
-	if err := record.ScopeExists(a, cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, cluster); err != nil {
 		return Cluster{}, err
 	}
 	return ReadCluster(a.Context(), a.Querier(), cluster, a.Now)
@@ -82,14 +82,14 @@ func (c Cluster) keepable(asked []string) ([]string, error) {
 
 	names := withNeeded(asked)
 	if len(asked) == 0 {
-		names = Effective(append(present, tlschange.NoDefaultPassword))
+		names = Effective(append(present, nodeconfig.NoDefaultPassword))
 	}
 	if len(names)+len(c.Required()) == 0 {
 		return nil, fault.New(fault.Refused, "nothing-to-keep", "no protection is in force on all nodes of %s", resource.Last(c.Name)).
 			Do("turn them on with `%s`", secure)
 	}
 
-	allowed := slices.Concat(present, c.Required(), []string{tlschange.NoDefaultPassword, tlschange.RoleReplicas})
+	allowed := slices.Concat(present, c.Required(), []string{nodeconfig.NoDefaultPassword, nodeconfig.RoleReplicas})
 	if missing := without(names, allowed); len(missing) > 0 {
 		return nil, fault.New(fault.Refused, "protection-missing", "not all nodes run with %s", strings.Join(missing, ", ")).
 			Do("turn that on with `%s`", secure)
@@ -101,7 +101,7 @@ func applyLower(a *state.Apply, l *clusterv1.LowerProtections) (*clusterv1.Empty
 	if err := (Cluster{isBefore13: !a.InForce(state.Release13)}).checkNames(l.Names); err != nil {
 		return nil, err
 	}
-	if err := record.ScopeExists(a, l.Cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, l.Cluster); err != nil {
 		return nil, err
 	}
 	return &clusterv1.Empty{}, Lower(a, l.Cluster, l.Names)

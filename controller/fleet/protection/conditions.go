@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -47,8 +47,8 @@ func (c Cluster) Conditions() (out []health.Condition) {
 	}
 
 	// The role is shared by all nodes, so it is one problem.
-	accepts := func(n Node) bool { return n.lacks(tlschange.NoDefaultPassword) }
-	if i := slices.IndexFunc(c.Nodes, accepts); i >= 0 && slices.Contains(required, tlschange.NoDefaultPassword) {
+	accepts := func(n Node) bool { return n.lacks(nodeconfig.NoDefaultPassword) }
+	if i := slices.IndexFunc(c.Nodes, accepts); i >= 0 && slices.Contains(required, nodeconfig.NoDefaultPassword) {
 		out = append(out, defaultPasswordBack.On(c.Name, "%s accepts the default password of the role cassandra", c.Nodes[i].id()).
 			Fix("retire the role with {}; with another authenticator, change its password there", "csm cluster secure "+id).
 			Via(health.SecureCluster))
@@ -71,7 +71,7 @@ func (n Node) clusterID() string { return resource.Segment(n.Name, "clusters") }
 func (n Node) losses(required []string) []health.Condition {
 	var lost, texts []string
 	for _, r := range rules {
-		if slices.Contains(required, r.Name) && r.Name != tlschange.NoDefaultPassword && n.lacks(r.Name) {
+		if slices.Contains(required, r.Name) && r.Name != nodeconfig.NoDefaultPassword && n.lacks(r.Name) {
 			if lost = append(lost, r.Name); !slices.Contains(lost, r.Needs) {
 				texts = append(texts, r.Loss)
 			}
@@ -83,14 +83,14 @@ func (n Node) losses(required []string) []health.Condition {
 
 	c := protectionLost.On(n.Name, "%s %s", n.id(), strings.Join(texts, ", and "))
 	c.Affected, c.Parts = len(lost), strings.Join(lost, "\n")
-	if s := n.running(); len(lost) == 1 && lost[0] == tlschange.AuditLogOn && (s == nil || s.Access.AuditLog) {
+	if s := n.running(); len(lost) == 1 && lost[0] == nodeconfig.AuditLogOn && (s == nil || s.Access.AuditLog) {
 		return []health.Condition{c.Fix("run {} on the node", "nodetool enableauditlog")}
 	}
-	if why := n.whyLineFails(); why != "" && slices.Equal(lost, []string{tlschange.PostQuantum}) {
+	if why := n.whyLineFails(); why != "" && slices.Equal(lost, []string{nodeconfig.PostQuantum}) {
 		lower := "csm protection lower " + n.clusterID() + " --protection post-quantum --reason ..."
 		return []health.Condition{c.Fix(why+". To do without this protection, run {}", lower)}
 	}
-	if why := n.door(tlschange.JMXClosed).GetObstacle(); why != "" && slices.Equal(lost, []string{tlschange.JMXClosed}) {
+	if why := n.door(nodeconfig.JMXClosed).GetObstacle(); why != "" && slices.Equal(lost, []string{nodeconfig.JMXClosed}) {
 		return []health.Condition{c.Do(why + "; then restart Cassandra")}
 	}
 	if n.settingsClaim(lost) {
@@ -112,12 +112,12 @@ func (n Node) withPatchRemedy(c health.Condition) health.Condition {
 
 // settingsClaim reports whether both the file and the running settings have these protections. A migration then finds nothing to do.
 func (n Node) settingsClaim(names []string) bool {
-	running, file := n.running(), tlschange.FromProto(n.Facts.GetFile())
+	running, file := n.running(), nodeconfig.FromProto(n.Facts.GetFile())
 	return running != nil && file != nil && len(without(names, running.Protections()))+len(without(names, file.Protections())) == 0
 }
 
 // describeChange says what must change in cassandra.yaml. The agent knows if another option than the key itself is the cause.
-func (n Node) describeChange(c tlschange.KeyChange) string {
+func (n Node) describeChange(c nodeconfig.KeyChange) string {
 	for _, o := range n.Facts.GetDoors().GetOverrides() {
 		if o.Key == c.Path() {
 			return o.Change
@@ -126,7 +126,7 @@ func (n Node) describeChange(c tlschange.KeyChange) string {
 	return c.Path() + " must be " + c.To
 }
 
-func (n Node) fileProblems(required []string, model tlschange.Settings, now time.Time) []health.Condition {
+func (n Node) fileProblems(required []string, model nodeconfig.Settings, now time.Time) []health.Condition {
 	guard, changes := n.Facts.GetGuard(), n.weakerKeys(required, model)
 	export := "csm protection export " + n.clusterID() + " --out-dir vars"
 
@@ -148,8 +148,8 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 
 	var files, keys []string
 	for _, c := range changes {
-		if c.Section == tlschange.EnvFile {
-			files, keys = append(files, tlschange.EnvFile), append(keys, "CSM's line for "+c.Key+" must be at the end of "+tlschange.EnvFile)
+		if c.Section == nodeconfig.EnvFile {
+			files, keys = append(files, nodeconfig.EnvFile), append(keys, "CSM's line for "+c.Key+" must be at the end of "+nodeconfig.EnvFile)
 		} else {
 			files, keys = append(files, "cassandra.yaml"), append(keys, n.describeChange(c))
 		}
@@ -173,13 +173,13 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 
 // onlyOpensOwnJMX reports whether the one weakness of the files is an option that CSM's line for JMX cannot undo. The port has its own
 // condition, and a repair would not end it.
-func (n Node) onlyOpensOwnJMX(changes []tlschange.KeyChange) bool {
-	if len(changes) != 1 || changes[0].Section != tlschange.EnvFile || changes[0].Key != tlschange.JMXClosed {
+func (n Node) onlyOpensOwnJMX(changes []nodeconfig.KeyChange) bool {
+	if len(changes) != 1 || changes[0].Section != nodeconfig.EnvFile || changes[0].Key != nodeconfig.JMXClosed {
 		return false
 	}
 
-	runsOpen := n.lacks(tlschange.JMXClosed) && n.door(tlschange.JMXClosed).GetObstacle() != ""
-	wouldOpen := func(p port) bool { return p.Service == listener.JMX && p.file == tlschange.EnvFile }
+	runsOpen := n.lacks(nodeconfig.JMXClosed) && n.door(nodeconfig.JMXClosed).GetObstacle() != ""
+	wouldOpen := func(p port) bool { return p.Service == listener.JMX && p.file == nodeconfig.EnvFile }
 	return runsOpen || slices.ContainsFunc(n.ports(), wouldOpen)
 }
 

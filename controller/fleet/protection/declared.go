@@ -9,11 +9,11 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const schema = `CREATE TABLE protections (cluster TEXT PRIMARY KEY, declared TEXT NOT NULL) STRICT, WITHOUT ROWID;`
@@ -33,7 +33,7 @@ var Events = []events.Type{raised, lowered, repairAsked, portAccepted, portWithd
 type Declared struct {
 	Required []string
 	// Model has the values that a repair writes, such as the authenticator.
-	Model tlschange.Settings
+	Model nodeconfig.Settings
 	// Time is zero if the cluster never declared protections.
 	Time          int64
 	Actor, Reason string
@@ -80,7 +80,7 @@ func (d Declared) write(a *state.Apply, cluster string) error {
 		return fmt.Errorf("store the protections of %s: %w", cluster, err)
 	}
 
-	record.SignalTarget(a, cluster)
+	fleetdb.SignalTarget(a, cluster)
 	_, err := a.Exec(`UPDATE clusters SET changed = ? WHERE name = ?`, a.Index, cluster)
 	return err
 }
@@ -98,7 +98,7 @@ func (d Declared) redeclare(a *state.Apply, cluster string, required []string, e
 }
 
 // Raise adds protections to a cluster whose nodes run with the settings of model.
-func Raise(a *state.Apply, cluster string, names []string, model tlschange.Settings, actor, reason string) error {
+func Raise(a *state.Apply, cluster string, names []string, model nodeconfig.Settings, actor, reason string) error {
 	c, err := ReadCluster(a.Context(), a.Querier(), cluster, a.Now)
 	if err != nil {
 		return err

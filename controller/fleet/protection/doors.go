@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Doors are the protections that not every node can have. A secured cluster may lack them, so CSM names each one that is open.
-var Doors = tlschange.ProtectionNames(func(p *tlschange.Protection) bool { return p.IsDoor })
+var Doors = nodeconfig.ProtectionNames(func(p *nodeconfig.Protection) bool { return p.IsDoor })
 
 // OpenDoor is such a protection that running nodes lack, or a port that is open or unknown.
 type OpenDoor struct {
@@ -42,13 +42,13 @@ func (n Node) door(name string) *agentv1.Door {
 // cannotBeHybrid reports whether the node chose a classical key exchange, and CSM's line in cassandra-env.sh cannot change that.
 func (n Node) cannotBeHybrid() bool {
 	group := n.Facts.GetDoors().GetCqlGroup()
-	isClassical := n.Running && group != "" && !tlschange.ResistsQuantum(group)
-	return isClassical && n.door(tlschange.PostQuantum).GetObstacle() != ""
+	isClassical := n.Running && group != "" && !nodeconfig.ResistsQuantum(group)
+	return isClassical && n.door(nodeconfig.PostQuantum).GetObstacle() != ""
 }
 
 // whyLineFails says why CSM's line cannot bring back a lost post-quantum key exchange, or returns "".
 func (n Node) whyLineFails() string {
-	why := n.door(tlschange.PostQuantum).GetObstacle()
+	why := n.door(nodeconfig.PostQuantum).GetObstacle()
 	if s := n.running(); s != nil && s.JVM.PostQuantum {
 		return cmp.Or(why, "it runs with CSM's option, so check that it has loaded BoringSSL (docs/guides/doors.md#key-exchange)")
 	}
@@ -58,7 +58,7 @@ func (n Node) whyLineFails() string {
 // Obstacle says why CSM cannot close a door on all nodes, or returns "".
 func (c Cluster) Obstacle(name string) string {
 	// An agent reads the options and libraries of the JVM from its process, so a stopped node is taken to be like the others.
-	needsProcess := name != tlschange.NodesOnly && slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Running })
+	needsProcess := name != nodeconfig.NodesOnly && slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Running })
 
 	for _, n := range c.Nodes {
 		if d := n.door(name); d == nil {
@@ -71,8 +71,8 @@ func (c Cluster) Obstacle(name string) string {
 }
 
 // IsAdopting reports whether a node serves a certificate of another CA, or keeps one for the way back. It then cannot get the peer CA.
-func IsAdopting(n move.Standing) bool {
-	return slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Theirs || s.Kept })
+func IsAdopting(n storeupdate.Standing) bool {
+	return slices.ContainsFunc(n.Stores, func(s storeupdate.StoreStanding) bool { return s.Theirs || s.Kept })
 }
 
 // JMXClients returns the addresses that use JMX from other hosts without a login.
@@ -97,7 +97,7 @@ func (c Cluster) OpenDoors() []OpenDoor {
 		}
 
 		command := "csm cluster secure " + resource.Last(c.Name)
-		if r.Name != tlschange.NodesOnly { // every run has that stage
+		if r.Name != nodeconfig.NodesOnly { // every run has that stage
 			command += " --add " + r.Name
 		}
 
@@ -108,7 +108,7 @@ func (c Cluster) OpenDoors() []OpenDoor {
 		if len(open) > 1 {
 			d.Message += fmt.Sprintf(" (%d of %d nodes)", len(open), len(c.Nodes))
 		}
-		if clients := c.JMXClients(); r.Name == tlschange.JMXClosed && len(clients) > 0 {
+		if clients := c.JMXClients(); r.Name == nodeconfig.JMXClosed && len(clients) > 0 {
 			d.Remedy = "give JMX a login with `--add jmx-login`, because " + strings.Join(clients, ", ") + " used it; to cut that off, " + d.Remedy
 		}
 		out = append(out, d)

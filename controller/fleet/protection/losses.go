@@ -3,7 +3,7 @@ package protection
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // Losses returns the required protections that are lost, by the name of their node. The default password belongs to the cluster.
@@ -14,7 +14,7 @@ func (c Cluster) Losses(earlier map[string][]string) map[string][]string {
 	for _, n := range c.Nodes {
 		for _, name := range required {
 			owner := n.Name
-			if name == tlschange.NoDefaultPassword {
+			if name == nodeconfig.NoDefaultPassword {
 				owner = c.Name
 			}
 

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // maxPortDoors bounds the ports that are named as open doors. Each node may have a port of its own.
@@ -84,7 +84,7 @@ func (p port) isOpenNow() bool { return p.Access == listener.Open && p.file == "
 
 // isJMXDoor reports whether the protection jmx already says all about a port.
 func (n Node) isJMXDoor(p port) bool {
-	return p.Service == listener.JMX && p.isOpenNow() && n.lacks(tlschange.JMXClosed)
+	return p.Service == listener.JMX && p.isOpenNow() && n.lacks(nodeconfig.JMXClosed)
 }
 
 // whyPortsUnknown says why a running node may have further ports, and what to do. Both are empty if its list is complete.
@@ -140,7 +140,7 @@ func (n Node) kindOf(p port, required []string) *health.Kind {
 		return nil
 	case p.file != "":
 		return portWouldOpen
-	case n.isJMXDoor(p) && slices.Contains(required, tlschange.JMXClosed): // protection-lost pages
+	case n.isJMXDoor(p) && slices.Contains(required, nodeconfig.JMXClosed): // protection-lost pages
 		return nil
 	case n.isJMXDoor(p) || !isSecured:
 		return portOpen

@@ -9,15 +9,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // rules lists each protection after the one that it needs.
-var rules = tlschange.AllProtections
+var rules = nodeconfig.AllProtections
 
 // extras are the protections that a cluster has only by choice. All of them came with state.Release13.
-var extras = tlschange.ProtectionNames(func(p *tlschange.Protection) bool { return p.IsExtra })
+var extras = nodeconfig.ProtectionNames(func(p *nodeconfig.Protection) bool { return p.IsExtra })
 
 // Names returns all protections.
 func Names() (names []string) {

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // sound returns a cluster of three whose nodes passed all attempts one, two and three minutes ago.
@@ -20,7 +20,7 @@ func sound() Cluster {
 		f := &agentv1.MigrationFacts{File: usual.Proto(), Running: usual.Proto(), ManageYaml: true, Proofs: &agentv1.ProtectionProofs{},
 			Doors: &agentv1.DoorFacts{Listeners: &agentv1.ListenerFacts{}},
 			Guard: &agentv1.GuardFacts{Required: without(Names(), extras), DeclareTime: timestamppb.New(time.UnixMilli(c.Declared.Time))}}
-		for _, name := range without(Names(), []string{tlschange.RoleReplicas}) {
+		for _, name := range without(Names(), []string{nodeconfig.RoleReplicas}) {
 			f.Proofs.Proofs = append(f.Proofs.Proofs, &agentv1.ProtectionProof{Name: name,
 				Result: agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, Time: timestamppb.New(c.Now.Add(-time.Duration(i+1) * time.Minute))})
 		}
@@ -131,28 +131,28 @@ func TestAnAnswerAboutAShorterListIsIncomplete(t *testing.T) {
 
 func TestAnExtraIsShownAndAwaitedOnlyWhereItIsRequiredAndKnown(t *testing.T) {
 	c := sound()
-	isEndpoints := func(p Protection) bool { return p.Name == tlschange.Endpoints }
+	isEndpoints := func(p Protection) bool { return p.Name == nodeconfig.Endpoints }
 	if slices.ContainsFunc(c.Protections(), isEndpoints) {
 		t.Error("got endpoints among the protections of a cluster that has not chosen it")
 	}
 
-	c.Declared.Required = append(c.Declared.Required, tlschange.Endpoints)
+	c.Declared.Required = append(c.Declared.Required, nodeconfig.Endpoints)
 	if !slices.ContainsFunc(c.Protections(), isEndpoints) {
 		t.Error("got no endpoints among the protections of a cluster that requires it")
 	}
 
 	earlier := Node{Connected: true, Running: true, Facts: &agentv1.MigrationFacts{Proofs: &agentv1.ProtectionProofs{Prove: 1}}}
-	if earlier.owesProofs([]string{tlschange.Endpoints}, 1) {
+	if earlier.owesProofs([]string{nodeconfig.Endpoints}, 1) {
 		t.Error("got a wait for an attempt that an agent of 1.2 does not know")
 	}
 }
 
 func TestLocalLoginsAreLostOnlyOnANodeThatTheyBind(t *testing.T) {
 	c := sound()
-	c.Declared.Required = append(c.Declared.Required, tlschange.LocalLogins)
+	c.Declared.Required = append(c.Declared.Required, nodeconfig.LocalLogins)
 	for _, n := range c.Nodes {
-		n.Facts.Doors.Doors = []*agentv1.Door{{Name: tlschange.Endpoints}}
-		n.lose(tlschange.LocalLogins)
+		n.Facts.Doors.Doors = []*agentv1.Door{{Name: nodeconfig.Endpoints}}
+		n.lose(nodeconfig.LocalLogins)
 	}
 	if got := c.Status().Conditions; len(got) > 0 {
 		t.Errorf("got %v, want no condition in a large data centre", got)
@@ -166,7 +166,7 @@ func TestLocalLoginsAreLostOnlyOnANodeThatTheyBind(t *testing.T) {
 }
 
 func TestTheExtrasWaitForTheFinalizedUpgrade(t *testing.T) {
-	names := []string{tlschange.InternodeTLS, tlschange.Endpoints, tlschange.JMXLogin}
+	names := []string{nodeconfig.InternodeTLS, nodeconfig.Endpoints, nodeconfig.JMXLogin}
 	before, after := Cluster{isBefore13: true}, Cluster{}
 
 	if got := before.Available(names); !slices.Equal(got, names[:1]) {

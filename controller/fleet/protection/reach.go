@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // The values of ClusterPort.Reach.
@@ -21,15 +21,15 @@ var widestFirst = []string{reachAnyone, reachUnknown, reachMetrics, reachCredent
 
 // The protections that make a port ask for a certificate or a login. A login counts only if the default password is known to fail.
 var (
-	nodeCertificate   = []string{tlschange.InternodeTLS, tlschange.InternodeCertificates}
-	clientCertificate = []string{tlschange.ClientTLS, tlschange.ClientCertificates}
-	clientLogin       = []string{tlschange.LoginsRequired, tlschange.NoDefaultPassword}
+	nodeCertificate   = []string{nodeconfig.InternodeTLS, nodeconfig.InternodeCertificates}
+	clientCertificate = []string{nodeconfig.ClientTLS, nodeconfig.ClientCertificates}
+	clientLogin       = []string{nodeconfig.LoginsRequired, nodeconfig.NoDefaultPassword}
 )
 
 // protectionsOfPort lists what limits access through each main port.
 var protectionsOfPort = map[listener.Service][]string{
-	listener.Internode: slices.Concat(nodeCertificate, []string{tlschange.NodesOnly}),
-	listener.CQL:       slices.Concat(clientCertificate, clientLogin, []string{tlschange.PermissionsChecked}),
+	listener.Internode: slices.Concat(nodeCertificate, []string{nodeconfig.NodesOnly}),
+	listener.CQL:       slices.Concat(clientCertificate, clientLogin, []string{nodeconfig.PermissionsChecked}),
 }
 
 // needs returns what all nodes ask of a client of a main port.
@@ -105,7 +105,7 @@ func (n Node) reachOfInternode() string {
 	switch {
 	case n.lacksAny(nodeCertificate...):
 		return reachAnyone
-	case n.hasAll(tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.NodesOnly):
+	case n.hasAll(nodeconfig.InternodeTLS, nodeconfig.InternodeCertificates, nodeconfig.NodesOnly):
 		return reachNodes
 	case n.hasAll(nodeCertificate...):
 		return reachCredentials

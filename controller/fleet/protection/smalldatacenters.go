@@ -8,13 +8,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -29,7 +29,7 @@ func LoginsNeedQuorum(level, version string) bool {
 }
 
 // DatacenterSizes returns, for each node, the number of nodes in its data centre.
-func DatacenterSizes(nodes []move.Standing) map[string]int {
+func DatacenterSizes(nodes []storeupdate.Standing) map[string]int {
 	sizes := map[string]int{}
 	for _, n := range NewCluster("", Declared{}, nodesOf(nodes), time.Time{}).Nodes {
 		sizes[n.Name] = n.DatacenterSize
@@ -64,17 +64,17 @@ func (c Cluster) loginConditions() []health.Condition {
 
 // isToldLocalLogins reports whether TargetFor has bound the node, and its agent has answered.
 func (n Node) isToldLocalLogins() bool {
-	return slices.Contains(n.Facts.GetGuard().GetRequired(), tlschange.LocalLogins)
+	return slices.Contains(n.Facts.GetGuard().GetRequired(), nodeconfig.LocalLogins)
 }
 
 // isExempt reports whether a protection of the cluster does not bind this node.
 func (n Node) isExempt(name string) bool {
-	return name == tlschange.LocalLogins && !n.isToldLocalLogins()
+	return name == nodeconfig.LocalLogins && !n.isToldLocalLogins()
 }
 
 // OutsideSmallDatacenters returns the protections that bind a node of a larger data centre.
 func OutsideSmallDatacenters(required []string) []string {
-	return without(required, []string{tlschange.LocalLogins})
+	return without(required, []string{nodeconfig.LocalLogins})
 }
 
 // TargetFor returns what one node's agent is told. Only a node of a small data centre gets the level at which the others there read
@@ -111,7 +111,7 @@ func (n Node) mayGetLocalLogins(d Declared) bool {
 	}
 
 	hasLevel := n.Facts.GetFile().GetAuthReads() == authreads.OneReplica
-	return d.Requires(tlschange.LocalLogins) && (hasLevel || n.isToldLocalLogins())
+	return d.Requires(nodeconfig.LocalLogins) && (hasLevel || n.isToldLocalLogins())
 }
 
 func readNode(ctx context.Context, q state.Querier, name string) (Node, error) {

@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // ClusterProtections compares what a cluster must have with what it has.
@@ -45,9 +45,9 @@ type Protection struct {
 
 // WeakerFile is a cassandra.yaml that lacks required protections.
 type WeakerFile struct {
-	Node    string                `json:"node"`
-	Changes []tlschange.KeyChange `json:"changes" doc:"the options that a repair sets"`
-	Problem string                `json:"problem,omitempty" doc:"why the agent cannot repair it"`
+	Node    string                 `json:"node"`
+	Changes []nodeconfig.KeyChange `json:"changes" doc:"the options that a repair sets"`
+	Problem string                 `json:"problem,omitempty" doc:"why the agent cannot repair it"`
 }
 
 // Status judges the cluster.
@@ -123,7 +123,7 @@ func (c Cluster) judge(ruleIndex int, required bool) Protection {
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
 		f := n.findingOn(ruleIndex)
-		if r.Name == tlschange.JMXClosed { // Jolokia is JMX too
+		if r.Name == nodeconfig.JMXClosed { // Jolokia is JMX too
 			switch accepted, others := n.openJMXPorts(c.Declared); {
 			case len(others) > 0:
 				f.has, f.known = false, true
@@ -181,7 +181,7 @@ func (n Node) owesProofs(required []string, request uint64) bool {
 		return false
 	}
 
-	isMissing := func(r tlschange.Protection) bool {
+	isMissing := func(r nodeconfig.Protection) bool {
 		isBound := slices.Contains(required, r.Name) && !n.isExempt(r.Name)
 		return r.Proof != "" && isBound && n.canTry(r.Name) && n.proof(r.Name) == nil
 	}

@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/nodetarget"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
@@ -23,9 +23,9 @@ import (
 
 // Caller looks up the agent with the given identity. An unknown identity is Unauthenticated: it may belong to an older
 // or a newer state.
-func (f *Fleet) Caller(ctx context.Context, uid string, incarnation uint64) (record.Caller, error) {
-	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (record.Caller, error) {
-		return record.CallerOf(ctx, q, uid, incarnation)
+func (f *Fleet) Caller(ctx context.Context, uid string, incarnation uint64) (fleetdb.Caller, error) {
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (fleetdb.Caller, error) {
+		return fleetdb.CallerOf(ctx, q, uid, incarnation)
 	})
 }
 
@@ -40,7 +40,7 @@ type Report struct {
 
 // Encode converts the report to a command. Equal reports encode to equal bytes, so callers can skip unchanged reports.
 func (r Report) Encode() (*clusterv1.AgentReported, error) {
-	agent, instance, err := record.EncodeFacts(r.Agent, r.Instance)
+	agent, instance, err := fleetdb.EncodeFacts(r.Agent, r.Instance)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (f *Fleet) proposeReport(ctx context.Context, report *clusterv1.AgentReport
 	if err != nil {
 		return err
 	}
-	actor := record.AgentActor(report.Uid, report.Incarnation)
+	actor := fleetdb.AgentActor(report.Uid, report.Incarnation)
 	r, err := state.ReplyAs[*clusterv1.AgentReportedReply](f.propose(ctx, "", actor, "", command(short)))
 	if err == nil && r.RingWanted && len(report.Ring) == 0 {
 		return fault.New(fault.Stale, "ring-view-lost", "the report names a view of the ring that the state no longer has").
@@ -106,14 +106,14 @@ func (f *Fleet) proposeReport(ctx context.Context, report *clusterv1.AgentReport
 
 func suspensionError(r *clusterv1.AgentReportedReply, err error) error {
 	if err == nil && r.Suspended {
-		return record.Caller{Node: r.Node, State: record.Suspended, Reason: r.Reason}.Allowed()
+		return fleetdb.Caller{Node: r.Node, State: fleetdb.Suspended, Reason: r.Reason}.Allowed()
 	}
 	return err
 }
 
 // Disconnected records that a stream ended.
 func (f *Fleet) Disconnected(ctx context.Context, uid string, incarnation uint64, stream string) error {
-	_, err := f.propose(ctx, "", record.AgentActor(uid, incarnation), "",
+	_, err := f.propose(ctx, "", fleetdb.AgentActor(uid, incarnation), "",
 		&clusterv1.AgentDisconnected{Uid: uid, Incarnation: incarnation, Stream: stream})
 	return err
 }
@@ -136,24 +136,24 @@ func (f *Fleet) LinksOf(ctx context.Context, controller string) ([]Link, error) 
 
 // Suspend stops an agent until Resume; its streams are closed at once.
 func (f *Fleet) Suspend(ctx context.Context, node, reason, actor string) error {
-	return f.setState(ctx, node, record.Suspended, reason, actor)
+	return f.setState(ctx, node, fleetdb.Suspended, reason, actor)
 }
 
 // Resume lets a suspended agent act again.
 func (f *Fleet) Resume(ctx context.Context, node, reason, actor string) error {
-	return f.setState(ctx, node, record.Active, reason, actor)
+	return f.setState(ctx, node, fleetdb.Active, reason, actor)
 }
 
 // ResumeMachine resumes a suspended agent on one of the machines that used its identity, and refuses the other from
 // then on. keep is a prefix of the machine's hash, in hex.
 func (f *Fleet) ResumeMachine(ctx context.Context, node, keep, reason, actor string) error {
-	_, err := f.propose(ctx, node, actor, reason, &clusterv1.SetAgentState{Node: node, State: record.Active, Reason: reason, Keep: keep})
+	_, err := f.propose(ctx, node, actor, reason, &clusterv1.SetAgentState{Node: node, State: fleetdb.Active, Reason: reason, Keep: keep})
 	return err
 }
 
 // Revoke permanently revokes an agent's identity, so the host has to join again. The rest of its access follows from removal.End.
 func (f *Fleet) Revoke(ctx context.Context, node, reason, actor string) error {
-	return f.setState(ctx, node, record.Revoked, reason, actor)
+	return f.setState(ctx, node, fleetdb.Revoked, reason, actor)
 }
 
 // RecordTheft stores an end that only the ledger knows.
@@ -163,7 +163,7 @@ func (f *Fleet) RecordTheft(ctx context.Context, e removal.End) error {
 }
 
 func (f *Fleet) setState(ctx context.Context, node, to, reason, actor string) error {
-	if reason == "" && to != record.Active {
+	if reason == "" && to != fleetdb.Active {
 		return fault.NoReason()
 	}
 	_, err := f.propose(ctx, node, actor, reason, &clusterv1.SetAgentState{Node: node, State: to, Reason: reason})
@@ -171,10 +171,10 @@ func (f *Fleet) setState(ctx context.Context, node, to, reason, actor string) er
 }
 
 func applySetAgentState(a *state.Apply, c *clusterv1.SetAgentState) (*clusterv1.Empty, error) {
-	if c.State != record.Active && c.State != record.Suspended && c.State != record.Revoked {
+	if c.State != fleetdb.Active && c.State != fleetdb.Suspended && c.State != fleetdb.Revoked {
 		return nil, fault.New(fault.Invalid, "bad-state", "an agent cannot be %.32q", c.State)
 	}
-	n, err := record.ReadNode(a, c.Node)
+	n, err := fleetdb.ReadNode(a, c.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -182,7 +182,7 @@ func applySetAgentState(a *state.Apply, c *clusterv1.SetAgentState) (*clusterv1.
 		return nil, fault.New(fault.NotFound, "no-agent", "no agent has joined for %s", resource.Short(c.Node)).
 			Do("revoke its join token; if the node will not come, run `csm node delete %s --reason ...`", resource.Short(c.Node))
 	}
-	if n.Agent.State == record.Revoked && c.State != record.Revoked {
+	if n.Agent.State == fleetdb.Revoked && c.State != fleetdb.Revoked {
 		return nil, fault.New(fault.Refused, "agent-revoked", "the agent of %s is revoked: that is final", resource.Short(c.Node)).
 			Do("let the host join again: `csm cluster join-command %s --rejoin`", resource.Short(c.Node))
 	}
@@ -192,10 +192,10 @@ func applySetAgentState(a *state.Apply, c *clusterv1.SetAgentState) (*clusterv1.
 	if n.Agent.State == c.State && c.Keep == "" {
 		return &clusterv1.Empty{}, nil
 	}
-	if c.State == record.Revoked {
+	if c.State == fleetdb.Revoked {
 		return &clusterv1.Empty{}, revokeAgent(a, n, removal.Removed, c.Reason)
 	}
-	if err := setAgent(a, n, c.State, c.Reason); err != nil || c.State != record.Active {
+	if err := setAgent(a, n, c.State, c.Reason); err != nil || c.State != fleetdb.Active {
 		return &clusterv1.Empty{}, err
 	}
 	if c.Keep != "" {
@@ -205,36 +205,36 @@ func applySetAgentState(a *state.Apply, c *clusterv1.SetAgentState) (*clusterv1.
 	return &clusterv1.Empty{}, err
 }
 
-func setAgent(a *state.Apply, n record.Node, to, reason string) error {
-	if to == record.Active {
+func setAgent(a *state.Apply, n fleetdb.Node, to, reason string) error {
+	if to == fleetdb.Active {
 		reason = ""
 	}
 	// Resuming resets the machine hash and the start counter. A copy that still exists is detected again.
 	if _, err := a.Exec(`UPDATE agents SET state = ?, reason = ?, connected = 0, machine = CASE WHEN ? THEN NULL ELSE machine END, counter = CASE WHEN ? THEN 0 ELSE counter END
-		WHERE uid = ? AND incarnation = ?`, to, reason, to == record.Active, to == record.Active, n.UID, n.Incarnation); err != nil {
+		WHERE uid = ? AND incarnation = ?`, to, reason, to == fleetdb.Active, to == fleetdb.Active, n.UID, n.Incarnation); err != nil {
 		return err
 	}
 	if _, err := a.Exec(`UPDATE nodes SET updated_ms = ?, revision = ? WHERE name = ?`, a.Now.UnixMilli(), a.Index, n.Name); err != nil {
 		return err
 	}
-	if to == record.Revoked {
+	if to == fleetdb.Revoked {
 		// A revoked agent cannot report. End its claim so that other nodes stop waiting for it.
 		if _, err := a.Exec(`UPDATE moves SET state = ?, closed_ms = ?, detail = 'the agent was revoked' WHERE node = ? AND state = ?`,
-			record.MoveLapsed, a.Now.UnixMilli(), n.Name, record.MoveOpen); err != nil {
+			fleetdb.MoveLapsed, a.Now.UnixMilli(), n.Name, fleetdb.MoveOpen); err != nil {
 			return err
 		}
 	}
 	a.Touch(state.Updated, n.Name)
-	a.Touch(state.Signalled, record.AgentSignal(n.UID))
-	record.SignalWave(a, n.Cluster)
-	if to == record.Revoked {
+	a.Touch(state.Signalled, fleetdb.AgentSignal(n.UID))
+	fleetdb.SignalWave(a, n.Cluster)
+	if to == fleetdb.Revoked {
 		return removal.Drop(a, n.Name)
 	}
 	return nil
 }
 
-func revokeAgent(a *state.Apply, n record.Node, cause removal.Cause, reason string) error {
-	if err := setAgent(a, n, record.Revoked, reason); err != nil {
+func revokeAgent(a *state.Apply, n fleetdb.Node, cause removal.Cause, reason string) error {
+	if err := setAgent(a, n, fleetdb.Revoked, reason); err != nil {
 		return err
 	}
 	return removal.RecordEnd(a, removal.End{Node: n.Name, Incarnation: n.Incarnation, Cause: cause, Time: a.Now})
@@ -242,8 +242,8 @@ func revokeAgent(a *state.Apply, n record.Node, cause removal.Cause, reason stri
 
 // EndIdentity revokes the agent of a node whose host is replaced, unless it is already revoked.
 func EndIdentity(a *state.Apply, node, reason string) error {
-	n, err := record.ReadNode(a, node)
-	if err != nil || n.Agent.State == record.Revoked {
+	n, err := fleetdb.ReadNode(a, node)
+	if err != nil || n.Agent.State == fleetdb.Revoked {
 		return err
 	}
 	if err := restriction.Suspension.Lift(a, node); err != nil {
@@ -273,7 +273,7 @@ func applyAgentReported(a *state.Apply, c *clusterv1.AgentReported) (*clusterv1.
 }
 
 // updateRemovals follows a report of the node.
-func updateRemovals(a *state.Apply, n record.Node) error {
+func updateRemovals(a *state.Apply, n fleetdb.Node) error {
 	switch {
 	case n.RingMoved:
 		return removal.Update(a, n.Cluster, n.Name)
@@ -302,12 +302,12 @@ func applyAgentDisconnected(a *state.Apply, c *clusterv1.AgentDisconnected) (*cl
 
 // recordReport records an agent's facts, or suspends the agent if they show that two hosts share its identity. begins marks
 // the first report of a stream, which is never discarded as stale.
-func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1.AgentReportedReply, record.Node, error) {
-	n, err := record.NodeOfAgent(a, c.GetUid(), c.GetIncarnation())
+func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1.AgentReportedReply, fleetdb.Node, error) {
+	n, err := fleetdb.NodeOfAgent(a, c.GetUid(), c.GetIncarnation())
 	if err != nil {
 		return nil, n, err
 	}
-	if n.Agent.State == record.Suspended {
+	if n.Agent.State == fleetdb.Suspended {
 		return &clusterv1.AgentReportedReply{Node: n.Name, Suspended: true, Reason: n.Agent.Reason}, n, nil
 	}
 	var agent agentv1.AgentFacts
@@ -325,10 +325,10 @@ func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clu
 		if err := recordMachines(a, n, &agent, &instance); err != nil {
 			return nil, n, err
 		}
-		if err := setAgent(a, n, record.Suspended, why); err != nil {
+		if err := setAgent(a, n, fleetdb.Suspended, why); err != nil {
 			return nil, n, err
 		}
-		return &clusterv1.AgentReportedReply{Node: n.Name, Suspended: true, Reason: why}, n, record.RaiseAlarm(a,
+		return &clusterv1.AgentReportedReply{Node: n.Name, Suspended: true, Reason: why}, n, fleetdb.RaiseAlarm(a,
 			"copied-state", n.Name, why)
 	}
 	if _, err := a.Exec(`UPDATE agents SET mode = ?, hold = ?, machine = ?, counter = ?, facts = ? WHERE uid = ? AND incarnation = ?`,
@@ -341,7 +341,7 @@ func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clu
 	}
 	n.HasStopped = n.Running && !instance.Running
 	n.HasReturned = instance.Running && (begins || !n.Running)
-	if err := move.ReportStores(a, n, c.Stores, begins); err != nil {
+	if err := storeupdate.ReportStores(a, n, c.Stores, begins); err != nil {
 		return nil, n, err
 	}
 	var wanted bool
@@ -370,7 +370,7 @@ func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clu
 }
 
 // evidenceOfCopy returns the evidence that two hosts or processes share one state folder, or "" if there is none.
-func evidenceOfCopy(known record.Agent, says *agentv1.AgentFacts) string {
+func evidenceOfCopy(known fleetdb.Agent, says *agentv1.AgentFacts) string {
 	switch {
 	case len(known.Machine) > 0 && len(says.Machine) > 0 && !bytes.Equal(known.Machine, says.Machine):
 		return "copied-state: the same identity came from another machine"
@@ -392,7 +392,7 @@ func Agents(ctx context.Context, q state.Querier) ([]AgentIdentity, error) {
 	return state.Collect(ctx, q, func(r state.Scanner) (x AgentIdentity, err error) {
 		return x, r.Scan(&x.Node, &x.UID, &x.Incarnation, &x.Connected)
 	}, `SELECT n.name, n.uid, n.incarnation, g.connected FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE g.state <> ? ORDER BY n.name`,
-		record.Revoked)
+		fleetdb.Revoked)
 }
 
 // RecordedStream returns the ID of the agent's stream if Connected would change nothing: the state already has an open
@@ -410,11 +410,11 @@ func (f *Fleet) RecordedStream(ctx context.Context, report *clusterv1.AgentRepor
 		ok, err := state.Found(q.QueryRowContext(ctx, `SELECT n.name, g.stream, g.facts, n.instance
 			FROM agents g JOIN nodes n ON n.name = g.node AND n.incarnation = g.incarnation
 			WHERE g.uid = ? AND g.incarnation = ? AND g.state = ? AND g.connected = 1 AND g.controller = ? AND g.transition_ms >= ?`,
-			report.Uid, report.Incarnation, record.Active, controller, restore.Time.UnixMilli()).Scan(&node, &stream, &agent, &instance))
+			report.Uid, report.Incarnation, fleetdb.Active, controller, restore.Time.UnixMilli()).Scan(&node, &stream, &agent, &instance))
 		if err != nil || !ok || !bytes.Equal(agent, report.Agent) || !bytes.Equal(instance, report.Instance) {
 			return "", err
 		}
-		if same, err := move.StoresRecorded(ctx, q, node, report.Stores); err != nil || !same {
+		if same, err := storeupdate.StoresRecorded(ctx, q, node, report.Stores); err != nil || !same {
 			return "", err
 		}
 		if same, err := ring.HasReport(ctx, q, node, report); err != nil || !same {

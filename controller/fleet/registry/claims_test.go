@@ -11,8 +11,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -111,7 +111,7 @@ func TestFilesThatWereGivenAreOursWhoeverReportsThem(t *testing.T) {
 
 func TestAFreezeOfEachScopeStopsAClaimUntilItIsLiftedOrEnds(t *testing.T) {
 	t.Parallel()
-	for _, scope := range []string{record.System, "tenants/default", cluster, cluster + "/nodes/n1"} {
+	for _, scope := range []string{fleetdb.System, "tenants/default", cluster, cluster + "/nodes/n1"} {
 		w := newWorld(t)
 		m := w.ring("n1", "n2")["n1"]
 		m.must(w.Freeze(ctx, scope, "black friday", time.Time{}, ann))
@@ -272,15 +272,15 @@ func TestALapsedClaimThatWasGivenACertificateStillHoldsTheWave(t *testing.T) {
 	r := w.ring("n1", "n2")
 	_, err := r["n1"].claim(renew)
 	r["n1"].must(err)
-	w.log.Clock.Advance(move.ClaimTTL)
+	w.log.Clock.Advance(storeupdate.ClaimTTL)
 	if _, err := r["n2"].claim(renew); err != nil {
 		t.Fatalf("a lapsed claim without a certificate blocks: %v", err)
 	}
-	w.log.Clock.Advance(move.ClaimTTL)
+	w.log.Clock.Advance(storeupdate.ClaimTTL)
 	c, err := r["n1"].claim(renew)
 	r["n1"].must(err)
 	r["n1"].write(c, "second")
-	w.log.Clock.Advance(move.ClaimTTL)
+	w.log.Clock.Advance(storeupdate.ClaimTTL)
 	_, err = r["n2"].claim(renew)
 	wantReason(t, err, "wave-busy")
 	r["n1"].must(w.Revoke(ctx, r["n1"].name, "burnt down", ann))
@@ -344,7 +344,7 @@ func TestTheGuardLetsOnlyTheClaimantsOwnNamesIn(t *testing.T) {
 			r.Names[3].Value = "spiffe://x.csm/node/default/prod/n2"
 		}},
 		"a claim that ended": {"claim-closed", func(w *world, _ *member, _ *clusterv1.RecordCertificate) {
-			w.log.Clock.Advance(move.ClaimTTL)
+			w.log.Clock.Advance(storeupdate.ClaimTTL)
 		}},
 		"a freeze since": {"frozen", func(w *world, m *member, _ *clusterv1.RecordCertificate) {
 			m.must(w.Freeze(ctx, cluster, "stop", time.Time{}, ann))

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -94,7 +94,7 @@ func (g gatedHandlers) applyGrowTrust(a *state.Apply, c *clusterv1.GrowTrust) (*
 	if ok, err := state.Found(a.QueryRow(`SELECT trust_domain FROM clusters WHERE name = ?`, c.Cluster).Scan(&trustDomain)); err != nil {
 		return nil, err
 	} else if !ok {
-		return nil, record.NoCluster(c.Cluster)
+		return nil, fleetdb.NoCluster(c.Cluster)
 	}
 	held, err := state.Collect(a.Context(), a.Querier(), state.Bytes,
 		`SELECT der FROM trust_anchors WHERE trust_domain = ? ORDER BY sha256`, trustDomain)
@@ -102,7 +102,7 @@ func (g gatedHandlers) applyGrowTrust(a *state.Apply, c *clusterv1.GrowTrust) (*
 		return nil, err
 	}
 	for _, h := range held {
-		if !record.Contains(c.Anchors, h) {
+		if !fleetdb.Contains(c.Anchors, h) {
 			return nil, fault.New(fault.Refused, "trust-would-shrink",
 				"an anchor that %s trusts is no longer one of its authority's", trustDomain).
 				Do("anchors are taken away only as the last step of a rotation, when every node is proved without them")

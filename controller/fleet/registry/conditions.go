@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -30,7 +30,7 @@ func readConditions(ctx context.Context, q state.Querier, name string, z *freeze
 	for _, r := range gone {
 		out = append(out, r.Condition())
 	}
-	if err != nil || record.ScopeKind(name) != "node" {
+	if err != nil || fleetdb.ScopeKind(name) != "node" {
 		return out, err
 	}
 	twice, err := copyCondition(ctx, q, name)

@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -20,7 +20,7 @@ import (
 // Two machines can share one identity, because of a cloned image or a stolen state folder.
 
 // recordMachines records the machines that used one identity, so that an operator can choose which to keep.
-func recordMachines(a *state.Apply, n record.Node, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
+func recordMachines(a *state.Apply, n fleetdb.Node, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
 	var encoded []byte
 	if err := a.QueryRow(`SELECT instance FROM nodes WHERE name = ?`, n.Name).Scan(&encoded); err != nil {
 		return err
@@ -60,7 +60,7 @@ func copyCondition(ctx context.Context, q state.Querier, node string) (*health.C
 		if address == "" {
 			address = "an address it does not tell"
 		}
-		return fmt.Sprintf("%s (Cassandra at %s)", record.HexText(machine)[:min(12, 2*len(machine))], address), err
+		return fmt.Sprintf("%s (Cassandra at %s)", fleetdb.HexText(machine)[:min(12, 2*len(machine))], address), err
 	}, `SELECT c.machine, c.address, c.seen_ms FROM agent_copies c JOIN nodes n ON n.uid = c.uid AND n.incarnation = c.incarnation
 		JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.name = ? AND g.state = 'suspended' ORDER BY c.machine`, node)
 	if err != nil || len(list) < 2 {
@@ -73,7 +73,7 @@ func copyCondition(ctx context.Context, q state.Querier, node string) (*health.C
 }
 
 // pinMachine binds a shared identity to one machine. keep is a prefix of that machine's hash, in hex.
-func pinMachine(a *state.Apply, n record.Node, keep string) error {
+func pinMachine(a *state.Apply, n fleetdb.Node, keep string) error {
 	machines, err := state.Collect(a.Context(), a.Querier(), state.Bytes,
 		`SELECT machine FROM agent_copies WHERE uid = ? AND incarnation = ? ORDER BY machine`, n.UID, n.Incarnation)
 	if err != nil {
@@ -96,7 +96,7 @@ func pinMachine(a *state.Apply, n record.Node, keep string) error {
 }
 
 // refuseCopy refuses a report if the identity is pinned to another machine. The pinned machine is not affected.
-func refuseCopy(a *state.Apply, n record.Node, says *agentv1.AgentFacts) error {
+func refuseCopy(a *state.Apply, n fleetdb.Node, says *agentv1.AgentFacts) error {
 	var pinned bool
 	if err := a.QueryRow(`SELECT pinned FROM agents WHERE uid = ? AND incarnation = ?`, n.UID, n.Incarnation).Scan(&pinned); err != nil {
 		return err

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -84,7 +84,7 @@ func (t Counts) add(v *verdict, now time.Time) {
 // agentState returns the key of a node in Counts.Agents.
 func (n Node) agentState() string {
 	switch {
-	case n.State != record.Active:
+	case n.State != fleetdb.Active:
 		return n.State
 	case n.Agent.Connected || n.Agent.orphaned:
 		return "connected"
@@ -121,7 +121,7 @@ func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, 
 			var kind agentv1.PortKind
 			var verdict agentv1.Verdict
 			err := r.Scan(&cluster, &kind, &verdict)
-			return Failure{cluster, record.PortName(kind), record.VerdictName(verdict)}, err
+			return Failure{cluster, fleetdb.PortName(kind), fleetdb.VerdictName(verdict)}, err
 		}, `SELECT n.cluster, p.kind, p.verdict FROM proof_tasks p JOIN nodes n ON n.name = p.node
 			WHERE p.recorded > ? AND p.recorded <= ? AND p.verdict <> ?`, after.recorded, next.recorded, agentv1.Verdict_VERDICT_ACCEPTED)
 		if err != nil {
@@ -157,7 +157,7 @@ func zeroFailureCounts(ctx context.Context, q state.Querier) (map[Failure]int, e
 		for _, port := range []agentv1.PortKind{agentv1.PortKind_PORT_KIND_INTERNODE, agentv1.PortKind_PORT_KIND_CQL} {
 			for _, v := range []agentv1.Verdict{agentv1.Verdict_VERDICT_REFUSED, agentv1.Verdict_VERDICT_UNKNOWN,
 				agentv1.Verdict_VERDICT_WRONG_LEAF, agentv1.Verdict_VERDICT_DOWN} {
-				out[Failure{c, record.PortName(port), record.VerdictName(v)}] = 0
+				out[Failure{c, fleetdb.PortName(port), fleetdb.VerdictName(v)}] = 0
 			}
 		}
 	}

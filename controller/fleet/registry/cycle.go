@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -39,7 +39,7 @@ func applyCycleLinks(a *state.Apply, c *clusterv1.CycleLinks) (*clusterv1.CycleL
 // node that cannot cycle. It also refuses while another node of the cluster is cycling, because two nodes that are
 // briefly disconnected need all their other connections.
 func RequestLinkCycle(a *state.Apply, node, reason string) (ring.LinkRequest, error) {
-	n, err := record.ReadNode(a, node)
+	n, err := fleetdb.ReadNode(a, node)
 	if err != nil {
 		return ring.LinkRequest{}, err
 	}
@@ -55,7 +55,7 @@ func RequestLinkCycle(a *state.Apply, node, reason string) (ring.LinkRequest, er
 
 // OrderLinkStage asks a node for one stage of a rotation. The caller decides which nodes may close connections together.
 func OrderLinkStage(a *state.Apply, node, reason string, stage ring.LinkStage, orders *agentv1.LinkOrders) error {
-	n, err := record.ReadNode(a, node)
+	n, err := fleetdb.ReadNode(a, node)
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func OrderLinkStage(a *state.Apply, node, reason string, stage ring.LinkStage, o
 	return err
 }
 
-func storeLinkRequest(a *state.Apply, n record.Node, reason string) (ring.LinkRequest, error) {
+func storeLinkRequest(a *state.Apply, n fleetdb.Node, reason string) (ring.LinkRequest, error) {
 	w := ring.LinkRequest{Generation: a.Index, Actor: a.Envelope.GetActor(), Reason: reason, Time: a.Now, Until: a.Now.Add(ring.CycleFor)}
 	if _, err := a.Exec(`INSERT INTO link_wishes (node, cluster, incarnation, generation, actor, reason, wished_ms, until_ms) VALUES (?,?,?,?,?,?,?,?)
 		ON CONFLICT (node) DO UPDATE SET incarnation = excluded.incarnation, generation = excluded.generation, actor = excluded.actor, reason = excluded.reason,
@@ -97,22 +97,22 @@ func announceLinkRequest(a *state.Apply, node string) error {
 		return err
 	}
 	a.Touch(state.Updated, node)
-	record.SignalTarget(a, node)
+	fleetdb.SignalTarget(a, node)
 	return nil
 }
 
 // mayCycle returns the node's links, or an error if cycling them cannot succeed.
-func mayCycle(ctx context.Context, q state.Querier, n record.Node, now time.Time) (l ring.NodeLinks, err error) {
+func mayCycle(ctx context.Context, q state.Querier, n fleetdb.Node, now time.Time) (l ring.NodeLinks, err error) {
 	if n.Incarnation == 0 {
 		return l, fault.New(fault.Refused, "no-agent", "no agent has joined for %s", resource.Short(n.Name)).
 			Do("let it join: `csm cluster join-command %s`", resource.Short(n.Name))
 	}
-	if err := (record.Caller{Node: n.Name, State: n.Agent.State, Reason: n.Agent.Reason}).Allowed(); err != nil {
+	if err := (fleetdb.Caller{Node: n.Name, State: n.Agent.State, Reason: n.Agent.Reason}).Allowed(); err != nil {
 		return l, err
 	}
 	if n.Agent.Mode != agentv1.Mode_MODE_MANAGE {
 		return l, fault.New(fault.Refused, "mode", "mode in agent.yaml of %s is %s: its agent ends nothing",
-			resource.Short(n.Name), record.ModeName(n.Agent.Mode)).Do("write mode: manage there, and restart the agent")
+			resource.Short(n.Name), fleetdb.ModeName(n.Agent.Mode)).Do("write mode: manage there, and restart the agent")
 	}
 	all, err := ring.Links(ctx, q, n.Cluster)
 	if err != nil {

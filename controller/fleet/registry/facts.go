@@ -7,8 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -36,7 +36,7 @@ func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) 
 		cs, err := f.readClusters(ctx, q, `c.name = ?`, 1, cluster)
 		if err != nil || len(cs) == 0 {
 			if err == nil {
-				err = record.NoCluster(cluster)
+				err = fleetdb.NoCluster(cluster)
 			}
 			return nil, err
 		}

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -37,7 +37,7 @@ var (
 func recorder() state.Module {
 	return state.Module{Name: "recorder", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *clusterv1.RecordCertificate) (*clusterv1.RecordedCertificate, error) {
-			return &clusterv1.RecordedCertificate{Der: c.Der}, move.Guard(a, c)
+			return &clusterv1.RecordedCertificate{Der: c.Der}, storeupdate.Guard(a, c)
 		})
 	}}
 }
@@ -210,7 +210,7 @@ func (m *member) report(claim string, outcome agentv1.MoveOutcome, proofs ...*ag
 // ask requests proofs and returns the tasks.
 func (m *member) ask(claim string) ([]string, string) {
 	m.w.t.Helper()
-	tasks, prober, err := m.w.RequestProofs(ctx, record.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
+	tasks, prober, err := m.w.RequestProofs(ctx, fleetdb.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, everywhere)
 	m.must(err)
 	return tasks, prober

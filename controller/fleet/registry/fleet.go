@@ -4,7 +4,7 @@
 // A node may change only under a claim. Fleet refuses a claim if the agent is suspended, replaced, not in mode manage,
 // held, frozen or on an old generation, or if its files differ from its last report. It keeps these invariants:
 //   - At most one node of a cluster moves at a time. The exceptions are rollouts, which have their own width, and
-//     installs that no running ring depends on (see mayRunInParallel in package move).
+//     installs that no running ring depends on (see mayRunInParallel in package storeupdate).
 //   - If a node has a neighbour, only a neighbour can prove its move.
 //   - The generation of a node's target never decreases.
 //   - A token creates one identity for one key.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/reopening"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -36,18 +36,18 @@ var (
 )
 
 func (g gatedHandlers) applyForget(a *state.Apply, c *clusterv1.Forget) (*clusterv1.Empty, error) {
-	if record.ScopeKind(c.Name) == "node" {
+	if fleetdb.ScopeKind(c.Name) == "node" {
 		return &clusterv1.Empty{}, g.forgetNode(a, c.Name)
 	}
 	return &clusterv1.Empty{}, g.forgetCluster(a, c.Name)
 }
 
 func (g gatedHandlers) forgetNode(a *state.Apply, name string) error {
-	n, err := record.ReadNode(a, name)
+	n, err := fleetdb.ReadNode(a, name)
 	if err != nil {
 		return err
 	}
-	if n.Incarnation > 0 && n.Agent.State != record.Revoked {
+	if n.Incarnation > 0 && n.Agent.State != fleetdb.Revoked {
 		return fault.New(fault.Refused, "node-not-removed", "%s is still enrolled", resource.Short(name)).
 			Do("remove it first: `csm node remove %s`", resource.Short(name))
 	}
@@ -75,7 +75,7 @@ func (g gatedHandlers) forgetCluster(a *state.Apply, name string) error {
 	case err != nil:
 		return err
 	case !ok:
-		return record.NoCluster(name)
+		return fleetdb.NoCluster(name)
 	case nodes > 0:
 		return fault.New(fault.Refused, "cluster-has-nodes", "%s still has %d nodes", resource.Short(name), nodes).
 			Do("remove and forget each of them first: `csm node list -c %s`", resource.Short(name))
@@ -107,7 +107,7 @@ func (g gatedHandlers) forgetCluster(a *state.Apply, name string) error {
 	if err := protection.Forget(a, name); err != nil {
 		return err
 	}
-	if err := record.ForgetFormerRoles(a, name); err != nil {
+	if err := fleetdb.ForgetFormerRoles(a, name); err != nil {
 		return err
 	}
 	return deleteResource(a, "clusters", name)
@@ -127,7 +127,7 @@ func deleteResource(a *state.Apply, table, name string) error {
 		return err
 	}
 	a.Touch(state.Deleted, name)
-	return record.ForgetPush(a, name)
+	return fleetdb.ForgetPush(a, name)
 }
 
 // tenantData classifies the fleet's tables. A tenant can be deleted only after its clusters are forgotten, which empties most of them.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -20,7 +20,7 @@ const tenant = "tenants/default"
 
 func TestAFreezeOfEachScopeStopsClaimsIssuingAndJoins(t *testing.T) {
 	t.Parallel()
-	for _, scope := range []string{record.System, tenant, cluster, cluster + "/nodes/n1"} {
+	for _, scope := range []string{fleetdb.System, tenant, cluster, cluster + "/nodes/n1"} {
 		t.Run(scope, func(t *testing.T) {
 			w := newWorld(t)
 			n := w.joined("n1")
@@ -153,11 +153,11 @@ func TestFreezesReadOnceSayTheSame(t *testing.T) {
 		}))
 	}
 	same("without any")
-	for _, scope := range []string{n1.name, cluster, tenant, record.System} {
+	for _, scope := range []string{n1.name, cluster, tenant, fleetdb.System} {
 		n1.must(w.Freeze(ctx, scope, "incident", time.Time{}, ann))
 		same("with " + scope)
 	}
-	for _, scope := range []string{record.System, cluster, tenant} {
+	for _, scope := range []string{fleetdb.System, cluster, tenant} {
 		n1.must(w.Unfreeze(ctx, scope, "over", ann))
 		same("without " + scope)
 	}

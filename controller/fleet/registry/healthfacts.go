@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
@@ -55,7 +55,7 @@ func (n Node) storeHealthFacts(s Store) nodehealth.Store {
 		}
 		reason, _ := older.CutCode(m.Detail)
 		out.Failure = nodehealth.Failure{Outcome: m.Outcome, Reason: reason, Detail: m.Detail, Time: m.Closed,
-			Attempts: m.recent, GaveUp: m.recent >= move.MaxFailures}
+			Attempts: m.recent, GaveUp: m.recent >= storeupdate.MaxFailures}
 	}
 	return out
 }

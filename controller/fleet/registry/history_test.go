@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/ledgertest"
@@ -16,7 +16,7 @@ func TestPruningBoundsAlarmsKeepsTheirCountAndForgetsScans(t *testing.T) {
 	t.Parallel()
 	commands := state.Module{Name: "history", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, _ *clusterv1.TermStart) (*clusterv1.Empty, error) {
-			return &clusterv1.Empty{}, record.RaiseAlarm(a, "token-reused", cluster, "")
+			return &clusterv1.Empty{}, fleetdb.RaiseAlarm(a, "token-reused", cluster, "")
 		})
 		state.Handle(r, func(a *state.Apply, _ *clusterv1.PruneHistory) (*clusterv1.Empty, error) {
 			_, err := registry.PruneHistory(a)

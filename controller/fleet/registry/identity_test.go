@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -46,7 +46,7 @@ func TestAReplacedNodeKeepsItsNameAndLosesItsIdentityAtOnce(t *testing.T) {
 	if !tok.Rejoin || tok.Node != old.name {
 		t.Errorf("%+v", tok)
 	}
-	if v := old.view(); v.State != record.Revoked || v.Names.IPs[0] != "10.0.0.9" || v.Claim != nil ||
+	if v := old.view(); v.State != fleetdb.Revoked || v.Names.IPs[0] != "10.0.0.9" || v.Claim != nil ||
 		!strings.Contains(v.Why, "disk died") {
 		t.Errorf("the node is %s, names %v, claim %v, why %q", v.State, v.Names, v.Claim, v.Why)
 	}
@@ -101,7 +101,7 @@ func TestANodeThatTwoPeersNoLongerSeeIsProposedForRemovalAndNotRemoved(t *testin
 			t.Errorf("it does not name the removed node and the actor: %q", got)
 		}
 	}
-	if v := n3.view(); v.State != record.Active {
+	if v := n3.view(); v.State != fleetdb.Active {
 		t.Errorf("the proposal was carried out: %s", v.State)
 	}
 	if a, err := w.Alarms(ctx, 1); err != nil || len(a) != 1 || a[0].Kind != "removal-proposed" {
@@ -275,7 +275,7 @@ func TestAClonedIdentityIsPutRightByOneCommandThatNamesWhoStays(t *testing.T) {
 	n.must(w.ResumeMachine(ctx, n.name, "6e31", "n1 was cloned", ann))
 	n.must(n.connect())
 	wantReason(t, clone.connect(), "copied-state")
-	if v := n.view(); v.State != record.Active || condition(v.Conditions, "copied-state") != "" {
+	if v := n.view(); v.State != fleetdb.Active || condition(v.Conditions, "copied-state") != "" {
 		t.Errorf("after the copy came again: %s %+v", v.State, v.Conditions)
 	}
 }

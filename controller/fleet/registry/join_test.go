@@ -9,8 +9,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 )
 
 func TestTheSecretOfATokenIsNowhereInTheState(t *testing.T) {
@@ -148,7 +148,7 @@ func TestAReplacedHostIsANewIncarnationAndTheOldIdentityEnds(t *testing.T) {
 	_, err = m.claim(first)
 	wantReason(t, err, "agent-revoked")
 	wantReason(t, m.connect(), "agent-revoked")
-	if n := m.view(); n.State != record.Active || n.Incarnation != 2 || len(n.Stores) != 0 {
+	if n := m.view(); n.State != fleetdb.Active || n.Incarnation != 2 || len(n.Stores) != 0 {
 		t.Errorf("node = %+v", n)
 	}
 }
@@ -184,7 +184,7 @@ func TestACopiedStateFolderSuspendsBothUsers(t *testing.T) {
 			wantReason(t, m.connect(), "agent-suspended")
 			_, err := m.claim(first)
 			wantReason(t, err, "agent-suspended")
-			if n := m.view(); n.State != record.Suspended || !strings.Contains(n.StateReason, "copied-state") {
+			if n := m.view(); n.State != fleetdb.Suspended || !strings.Contains(n.StateReason, "copied-state") {
 				t.Errorf("node = %s %q", n.State, n.StateReason)
 			}
 			if alarms, err := w.Alarms(ctx, 1); err != nil || len(alarms) != 1 || alarms[0].Kind != "copied-state" {

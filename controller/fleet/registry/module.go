@@ -1,7 +1,7 @@
 package registry
 
 import (
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
@@ -12,8 +12,8 @@ import (
 )
 
 // Module returns the tables and commands of this package. Higher packages pass their gates in asked to take part in moves.
-func Module(asked ...move.Gates) state.Module {
-	g := gatedHandlers{move.AllGates(asked)}
+func Module(asked ...storeupdate.Gates) state.Module {
+	g := gatedHandlers{storeupdate.AllGates(asked)}
 	return state.Module{
 		Name: "fleet",
 		Redate: []string{
@@ -35,7 +35,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: 531, SQL: freezeSchema},
 			{Number: 532, SQL: removal.Schema},
 			{Number: 540, SQL: trust.WithdrawnSchema},
-			{Number: 541, SQL: move.ProvenSchema},
+			{Number: 541, SQL: storeupdate.ProvenSchema},
 			{Number: 550, SQL: ring.LinksSchema},
 			{Number: 555, SQL: ring.HealthSchema},
 			{Number: 951, SQL: historySchema},
@@ -72,9 +72,9 @@ func Module(asked ...move.Gates) state.Module {
 			state.Handle(r, g.ApplyClaimMove)
 			state.Handle(r, g.ApplyCompleteMove)
 			state.Handle(r, g.ApplyAskProofs)
-			state.Handle(r, move.ApplyRecordProof)
+			state.Handle(r, storeupdate.ApplyRecordProof)
 			state.Handle(r, freeze.ApplySetFreeze)
-			state.Handle(r, move.ApplyRaiseTargets)
+			state.Handle(r, storeupdate.ApplyRaiseTargets)
 			state.Handle(r, freeze.ApplyAlarmFreeze)
 			state.Handle(r, applyCycleLinks)
 			state.Handle(r, applyAskHealth)
@@ -296,4 +296,4 @@ CREATE TABLE freeze_alarms (
 `
 
 // gatedHandlers holds the handlers that check the gates before they change a node.
-type gatedHandlers struct{ move.AllGates }
+type gatedHandlers struct{ storeupdate.AllGates }

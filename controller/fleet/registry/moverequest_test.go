@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -18,19 +18,19 @@ import (
 
 // above stands in for a rollout. Its command calls RaiseStore, and its gates return the configured answers.
 type above struct {
-	request move.Request
+	request storeupdate.Request
 	refuse  error
 	raising error
 	owned   bool
-	asked   []move.Moving
-	told    []move.Moving
+	asked   []storeupdate.Moving
+	told    []storeupdate.Moving
 }
 
-func (g *above) MayMove(_ *state.Apply, m move.Moving) (bool, error) {
+func (g *above) MayMove(_ *state.Apply, m storeupdate.Moving) (bool, error) {
 	g.asked = append(g.asked, m)
 	return g.owned, g.refuse
 }
-func (g *above) Moved(_ *state.Apply, m move.Moving) error {
+func (g *above) Moved(_ *state.Apply, m storeupdate.Moving) error {
 	g.told = append(g.told, m)
 	return nil
 }
@@ -39,7 +39,7 @@ func (g *above) MayRaise(*state.Apply, string, string) error { return g.raising 
 func (g *above) module() state.Module {
 	return state.Module{Name: "above", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, _ *wrapperspb.BoolValue) (*clusterv1.Empty, error) {
-			_, err := move.RaiseStore(a, g.request)
+			_, err := storeupdate.RaiseStore(a, g.request)
 			return &clusterv1.Empty{}, err
 		})
 	}}
@@ -47,7 +47,7 @@ func (g *above) module() state.Module {
 
 const trustMove = agentv1.MoveKind_MOVE_KIND_TRUST
 
-func (w *world) raise(g *above, request move.Request) {
+func (w *world) raise(g *above, request storeupdate.Request) {
 	w.t.Helper()
 	g.request = request
 	if _, err := w.log.Propose(ctx, state.Proposal{Command: wrapperspb.Bool(true), Actor: ann}); err != nil {
@@ -62,7 +62,7 @@ func TestAWishIsClaimedAsItIsOrNotAtAll(t *testing.T) {
 	ring := w.ring("n1", "n2")
 	m := ring["n1"]
 	plan := []byte("a plan")
-	w.raise(g, move.Request{Node: m.name, Store: "node", Move: trustMove, PlanHash: plan, Reason: "a rollout"})
+	w.raise(g, storeupdate.Request{Node: m.name, Store: "node", Move: trustMove, PlanHash: plan, Reason: "a rollout"})
 
 	target, _, err := w.Target(ctx, m.name)
 	m.must(err)
@@ -129,7 +129,7 @@ func TestOnlyTheAuthorityOfTheWishMaySign(t *testing.T) {
 	const next = "tenants/default/authorities/next"
 	m.store.NotAfter = timestamppb.New(w.log.Clock.Now().Add(20 * 24 * time.Hour))
 	m.must(m.connect())
-	w.raise(g, move.Request{Node: m.name, Store: "node", Authority: next, Reason: "a rotation"})
+	w.raise(g, storeupdate.Request{Node: m.name, Store: "node", Authority: next, Reason: "a rotation"})
 	claim, err := m.claim(renew)
 	m.must(err)
 	o, err := w.OpenClaim(ctx, claim)

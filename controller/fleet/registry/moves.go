@@ -7,10 +7,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ahead"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/restoredrift"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -29,7 +29,7 @@ func (f *Fleet) Complete(ctx context.Context, uid string, incarnation uint64, r 
 		}
 		c.Store = b
 	}
-	_, err := f.propose(ctx, "", record.AgentActor(uid, incarnation), "", c)
+	_, err := f.propose(ctx, "", fleetdb.AgentActor(uid, incarnation), "", c)
 	return err
 }
 
@@ -50,7 +50,7 @@ func (f *Fleet) Claim(ctx context.Context, uid string, r *agentv1.ClaimMoveReque
 	if err != nil {
 		return "", time.Time{}, err
 	}
-	out, err := state.ReplyAs[*clusterv1.ClaimMoveReply](f.propose(ctx, r.Node, record.AgentActor(uid, r.Incarnation), "",
+	out, err := state.ReplyAs[*clusterv1.ClaimMoveReply](f.propose(ctx, r.Node, fleetdb.AgentActor(uid, r.Incarnation), "",
 		&clusterv1.ClaimMove{Claim: id, Uid: uid, Request: r, TtlMs: ttl.Milliseconds()}))
 	if err != nil {
 		return "", time.Time{}, err
@@ -67,10 +67,10 @@ func (f *Fleet) checkAfterRestore(ctx context.Context, uid string, r *agentv1.Cl
 		if err != nil || !own { // Apply refuses a claim for another node
 			return false, err
 		}
-		return ahead.CheckClaim(ctx, q, r, f.clock.Now())
+		return restoredrift.CheckClaim(ctx, q, r, f.clock.Now())
 	})
 	if outdated {
-		_, err = f.RequestRenewal(ctx, r.Node, r.Store, ahead.Reason, "restore")
+		_, err = f.RequestRenewal(ctx, r.Node, r.Store, restoredrift.Reason, "restore")
 	}
 	return err
 }
@@ -79,7 +79,7 @@ func (f *Fleet) checkAfterRestore(ctx context.Context, uid string, r *agentv1.Cl
 // claim expires, or zero if only an event can unblock the node.
 func (f *Fleet) CanClaim(ctx context.Context, node, cluster string) (free bool, retry time.Time, err error) {
 	free, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (bool, error) {
-		b, err := move.Blocker(ctx, q, node, cluster, f.clock.Now().UnixMilli())
+		b, err := storeupdate.Blocker(ctx, q, node, cluster, f.clock.Now().UnixMilli())
 		if b != nil {
 			retry = b.Until
 		}
@@ -90,18 +90,18 @@ func (f *Fleet) CanClaim(ctx context.Context, node, cluster string) (free bool, 
 
 // OpenClaim reads an open claim from this controller's state. It returns NotFound if the claim has ended or is not
 // applied here yet.
-func (f *Fleet) OpenClaim(ctx context.Context, claim string) (move.OpenClaim, error) {
-	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (move.OpenClaim, error) {
-		o := move.OpenClaim{Claim: claim}
+func (f *Fleet) OpenClaim(ctx context.Context, claim string) (storeupdate.OpenClaim, error) {
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (storeupdate.OpenClaim, error) {
+		o := storeupdate.OpenClaim{Claim: claim}
 		var names string
 		var expires, due int64
 		err := q.QueryRowContext(ctx, `SELECT m.node, m.uid, m.incarnation, m.store, m.kind, m.expires_ms, n.names, c.name, `+
-			move.AuthorityOf+`, c.region, c.trust_domain, coalesce(s.not_after_ms, 0)
+			storeupdate.AuthorityOf+`, c.region, c.trust_domain, coalesce(s.not_after_ms, 0)
 			FROM moves m JOIN nodes n ON n.name = m.node JOIN clusters c ON c.name = m.cluster LEFT JOIN stores s ON s.node = m.node AND s.store = m.store WHERE m.claim = ? AND m.state = 'open'`, claim).
 			Scan(&o.Node, &o.UID, &o.Incarnation, &o.Store, &o.Kind, &expires, &names, &o.Cluster, &o.Authority, &o.Region,
 				&o.TrustDomain, &due)
 		if err == sql.ErrNoRows {
-			return o, record.NoClaim()
+			return o, fleetdb.NoClaim()
 		}
 		if err != nil {
 			return o, err
@@ -129,5 +129,5 @@ func (f *Fleet) claimTTL(ctx context.Context, node string) (time.Duration, error
 	if err == nil {
 		err = proto.Unmarshal(b, &i)
 	}
-	return move.ClaimTTL + 2*move.ReloadDelay(&i), err
+	return storeupdate.ClaimTTL + 2*storeupdate.ReloadDelay(&i), err
 }

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -27,7 +27,7 @@ type nodeLoader struct {
 	lifecycles  map[string]trust.Lifecycle
 	pushed      map[string]map[string]bool   // by cluster, then by node
 	stalled     map[string]map[string]string // by cluster, then by store
-	blockers    move.Blockers
+	blockers    storeupdate.Blockers
 	protections map[string]protection.Declared
 	// steps is nil until a node needs it.
 	steps health.Steps
@@ -35,7 +35,7 @@ type nodeLoader struct {
 
 func newNodeLoader(ctx context.Context, q state.Querier, now time.Time) (r *nodeLoader, err error) {
 	r = &nodeLoader{q: q, now: now, lifecycles: map[string]trust.Lifecycle{}, pushed: map[string]map[string]bool{},
-		stalled: map[string]map[string]string{}, blockers: move.Blockers{}, protections: map[string]protection.Declared{}}
+		stalled: map[string]map[string]string{}, blockers: storeupdate.Blockers{}, protections: map[string]protection.Declared{}}
 	r.freezes, err = freeze.ListAt(ctx, q, r.now)
 	return r, err
 }
@@ -52,7 +52,7 @@ func (r *nodeLoader) addStoredState(ctx context.Context, n *Node) (err error) {
 			return err
 		}
 		r.lifecycles[n.Cluster] = n.lifecycle
-		if r.pushed[n.Cluster], err = record.PushedNodes(ctx, r.q, n.Cluster); err != nil {
+		if r.pushed[n.Cluster], err = fleetdb.PushedNodes(ctx, r.q, n.Cluster); err != nil {
 			return err
 		}
 	}
@@ -66,11 +66,11 @@ func (r *nodeLoader) addStoredState(ctx context.Context, n *Node) (err error) {
 	}
 
 	for _, m := range newest {
-		if m.State == record.MoveOpen && m.Expires.After(r.now) {
+		if m.State == fleetdb.MoveOpen && m.Expires.After(r.now) {
 			n.Claim = &m
 			continue
 		}
-		recent, err := move.CountFailures(ctx, r.q, n.Name, m.Store, m.Generation, r.now)
+		recent, err := storeupdate.CountFailures(ctx, r.q, n.Name, m.Store, m.Generation, r.now)
 		if err != nil {
 			return err
 		}

@@ -5,9 +5,9 @@ import (
 	"encoding/hex"
 	"errors"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -47,10 +47,10 @@ func WriteNames(a *state.Apply, node string, names nodenames.Names) error {
 		if err != nil {
 			return err
 		}
-		return record.NoNode(node)
+		return fleetdb.NoNode(node)
 	}
 	a.Touch(state.Updated, node)
-	record.SignalTarget(a, node)
+	fleetdb.SignalTarget(a, node)
 	return nil
 }
 
@@ -69,7 +69,7 @@ func (f *Fleet) RequestRenewal(ctx context.Context, node, store, reason, actor s
 }
 
 func (g gatedHandlers) applyRequestRenewal(a *state.Apply, c *clusterv1.RequestRenewal) (*clusterv1.RequestRenewalReply, error) {
-	n, err := record.ReadNode(a, c.Node)
+	n, err := fleetdb.ReadNode(a, c.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (g gatedHandlers) applyRequestRenewal(a *state.Apply, c *clusterv1.RequestR
 		}
 	}
 	for _, s := range stores {
-		if err := move.Raise(a, move.Request{Node: n.Name, Store: s, Reason: c.Reason}); err != nil {
+		if err := storeupdate.Raise(a, storeupdate.Request{Node: n.Name, Store: s, Reason: c.Reason}); err != nil {
 			return nil, err
 		}
 	}
@@ -114,7 +114,7 @@ func (f *Fleet) ReplaceLeaves(ctx context.Context, leaves []Leaf, reason, actor 
 		}
 		for _, s := range n.Stores {
 			if resource.Last(s.Name) != l.Store || s.Leaf != hex.EncodeToString(l.SHA256) || s.Installed < s.Generation ||
-				n.State != record.Active {
+				n.State != fleetdb.Active {
 				continue
 			}
 			if _, problem := f.RequestRenewal(ctx, l.Node, l.Store, reason, actor); problem != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -36,13 +36,13 @@ type StoreOutline struct {
 }
 
 // expectsAgent is false once the cluster is released or the agent is revoked.
-func (n Node) expectsAgent() bool { return n.lifecycle.Released == 0 && n.State != record.Revoked }
+func (n Node) expectsAgent() bool { return n.lifecycle.Released == 0 && n.State != fleetdb.Revoked }
 
 func outlineOf(n Node, now time.Time) Outline {
 	o := Outline{Name: n.Name, Liveness: n.Liveness, Connected: n.Agent.Connected, Running: n.Instance.Running, Conditions: n.Conditions}
-	o.Pending = n.State == record.Pending
+	o.Pending = n.State == fleetdb.Pending
 	if !n.expectsAgent() {
-		o.Removed = n.State == record.Revoked
+		o.Removed = n.State == fleetdb.Revoked
 		return o
 	}
 	for _, s := range n.Stores {

@@ -7,9 +7,9 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -19,13 +19,13 @@ import (
 )
 
 // RequestProofs asks a neighbour to prove each port. tasks is empty if no prober is available now.
-func (f *Fleet) RequestProofs(ctx context.Context, c record.Caller, r *agentv1.RequestProofsRequest,
-	present move.Present) (tasks []string, prober string, err error) {
+func (f *Fleet) RequestProofs(ctx context.Context, c fleetdb.Caller, r *agentv1.RequestProofsRequest,
+	present storeupdate.Present) (tasks []string, prober string, err error) {
 	if len(r.Ports) == 0 || len(r.LeafSha256) == 0 {
 		return nil, "", fault.New(fault.Invalid, "nothing-to-prove", "name the ports and the leaf that should be served there")
 	}
 	cmd := &clusterv1.AskProofs{Uid: c.UID, Incarnation: c.Incarnation, Claim: r.Claim, Store: r.Store, Ports: r.Ports,
-		LeafSha256: r.LeafSha256, TtlMs: move.ProofTTL.Milliseconds()}
+		LeafSha256: r.LeafSha256, TtlMs: storeupdate.ProofTTL.Milliseconds()}
 	for range r.Ports {
 		id, err := f.newID()
 		if err != nil {
@@ -36,7 +36,7 @@ func (f *Fleet) RequestProofs(ctx context.Context, c record.Caller, r *agentv1.R
 	if cmd.Present, err = f.proberCandidates(ctx, c.Node, c.Cluster, present); err != nil {
 		return nil, "", err
 	}
-	out, err := state.ReplyAs[*clusterv1.AskProofsReply](f.propose(ctx, c.Node, record.AgentActor(c.UID, c.Incarnation), "", cmd))
+	out, err := state.ReplyAs[*clusterv1.AskProofsReply](f.propose(ctx, c.Node, fleetdb.AgentActor(c.UID, c.Incarnation), "", cmd))
 	if err != nil {
 		return nil, "", err
 	}
@@ -45,7 +45,7 @@ func (f *Fleet) RequestProofs(ctx context.Context, c record.Caller, r *agentv1.R
 
 // proberCandidates returns the connected neighbours from which Apply chooses a prober. In a large ring each call continues where
 // the previous one stopped. So the nodes take turns, and a repeated request gets other candidates.
-func (f *Fleet) proberCandidates(ctx context.Context, node, cluster string, present move.Present) (out []string, err error) {
+func (f *Fleet) proberCandidates(ctx context.Context, node, cluster string, present storeupdate.Present) (out []string, err error) {
 	f.mu.Lock()
 	after := f.lastProber[cluster]
 	f.mu.Unlock()
@@ -57,7 +57,7 @@ func (f *Fleet) proberCandidates(ctx context.Context, node, cluster string, pres
 		}
 		return nil
 	})
-	if len(out) == move.MaxPresent {
+	if len(out) == storeupdate.MaxPresent {
 		f.mu.Lock()
 		f.lastProber[cluster] = out[len(out)-1]
 		f.mu.Unlock()
@@ -65,18 +65,18 @@ func (f *Fleet) proberCandidates(ctx context.Context, node, cluster string, pres
 	return out, err
 }
 
-// appendProbers appends the connected neighbours with names in (after, last], until out has move.MaxPresent entries.
-func appendProbers(ctx context.Context, q state.Querier, out []string, node, after, last string, present move.Present) ([]string, error) {
-	if len(out) == move.MaxPresent || last == "" {
+// appendProbers appends the connected neighbours with names in (after, last], until out has storeupdate.MaxPresent entries.
+func appendProbers(ctx context.Context, q state.Querier, out []string, node, after, last string, present storeupdate.Present) ([]string, error) {
+	if len(out) == storeupdate.MaxPresent || last == "" {
 		return out, nil
 	}
-	rows, err := q.QueryContext(ctx, `SELECT n.name, iif(g.connected = 1, g.controller, '') `+move.Neighbours+
-		` AND n.name > ? AND n.name <= ? ORDER BY n.name`, append(move.NeighbourArgs(node, resource.Parent(node)), after, last)...)
+	rows, err := q.QueryContext(ctx, `SELECT n.name, iif(g.connected = 1, g.controller, '') `+storeupdate.Neighbours+
+		` AND n.name > ? AND n.name <= ? ORDER BY n.name`, append(storeupdate.NeighbourArgs(node, resource.Parent(node)), after, last)...)
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
-	for len(out) < move.MaxPresent && rows.Next() {
+	for len(out) < storeupdate.MaxPresent && rows.Next() {
 		var name, controller string
 		if err := rows.Scan(&name, &controller); err != nil {
 			return nil, err
@@ -90,7 +90,7 @@ func appendProbers(ctx context.Context, q state.Querier, out []string, node, aft
 
 // RecordProof records a prober's result.
 func (f *Fleet) RecordProof(ctx context.Context, uid string, incarnation uint64, task string, p *agentv1.Proof) error {
-	_, err := f.propose(ctx, "", record.AgentActor(uid, incarnation), "",
+	_, err := f.propose(ctx, "", fleetdb.AgentActor(uid, incarnation), "",
 		&clusterv1.RecordProof{Task: task, Uid: uid, Incarnation: incarnation, Proof: p})
 	return err
 }
@@ -154,17 +154,17 @@ func (f *Fleet) Results(ctx context.Context, node string, after uint64) ([]*agen
 
 // OpenProbe reads an open task that names an authority. It returns NotFound if the task has ended or is not applied
 // here yet.
-func (f *Fleet) OpenProbe(ctx context.Context, task string) (move.ProbeTask, error) {
+func (f *Fleet) OpenProbe(ctx context.Context, task string) (storeupdate.ProbeTask, error) {
 	now := f.clock.Now().UnixMilli()
-	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (move.ProbeTask, error) {
-		p := move.ProbeTask{Task: task}
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (storeupdate.ProbeTask, error) {
+		p := storeupdate.ProbeTask{Task: task}
 		var names string
 		ok, err := state.Found(q.QueryRowContext(ctx,
 			`SELECT t.prober, t.authority, n.incarnation, n.names, c.region, t.store FROM proof_tasks t JOIN nodes n ON n.name = t.prober JOIN clusters c ON c.name = n.cluster
 			WHERE t.task = ? AND t.recorded = 0 AND t.deadline_ms > ?`, task, now).
 			Scan(&p.Prober, &p.Authority, &p.Incarnation, &names, &p.Region, &p.Store))
 		if ok && p.Authority == "" {
-			p.Authority, err = move.SubstituteAuthority(ctx, q, p.Prober, state.Time(now))
+			p.Authority, err = storeupdate.SubstituteAuthority(ctx, q, p.Prober, state.Time(now))
 		}
 		if err == nil && p.Authority == "" {
 			err = fault.New(fault.NotFound, "no-task", "there is no such open task that needs a certificate").Do("wait to be asked again")

@@ -6,8 +6,8 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 )
 
@@ -78,7 +78,7 @@ func TestAProverThatDoesNotAnswerGetsItsTurnLast(t *testing.T) {
 	w, r, c := moved(t, "n1", "n2", "n3")
 	m := r["n1"]
 	_, one := m.ask(c)
-	w.log.Clock.Advance(move.ProofTTL)
+	w.log.Clock.Advance(storeupdate.ProofTTL)
 	_, two := m.ask(c)
 	if one == two || one == m.name || two == m.name {
 		t.Errorf("asked %s, then %s", one, two)
@@ -94,13 +94,13 @@ func TestAProverThatDoesNotAnswerGetsItsTurnLast(t *testing.T) {
 
 func TestWhoMayNotProveIsNotAsked(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(w *world, n2 *member) move.Present{
-		"away": func(*world, *member) move.Present { return func(string, string) bool { return false } },
-		"suspended": func(w *world, n2 *member) move.Present {
+	for name, change := range map[string]func(w *world, n2 *member) storeupdate.Present{
+		"away": func(*world, *member) storeupdate.Present { return func(string, string) bool { return false } },
+		"suspended": func(w *world, n2 *member) storeupdate.Present {
 			n2.must(w.Suspend(ctx, n2.name, "odd", ann))
 			return everywhere
 		},
-		"only observing": func(_ *world, n2 *member) move.Present {
+		"only observing": func(_ *world, n2 *member) storeupdate.Present {
 			n2.agent.Mode = agentv1.Mode_MODE_OBSERVE
 			n2.must(n2.connect())
 			return everywhere
@@ -110,7 +110,7 @@ func TestWhoMayNotProveIsNotAsked(t *testing.T) {
 			w, r, c := moved(t, "n1", "n2")
 			present := change(w, r["n2"])
 			m := r["n1"]
-			tasks, prober, err := w.RequestProofs(ctx, record.Caller{UID: m.uid, Incarnation: 1, Node: m.name, Cluster: cluster},
+			tasks, prober, err := w.RequestProofs(ctx, fleetdb.Caller{UID: m.uid, Incarnation: 1, Node: m.name, Cluster: cluster},
 				&agentv1.RequestProofsRequest{Claim: c, Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, present)
 			if err != nil || prober != "" || len(tasks) != 0 {
 				t.Errorf("asked %q for %v, %v", prober, tasks, err)

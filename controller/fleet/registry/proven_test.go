@@ -10,7 +10,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -21,8 +21,8 @@ const next = "tenants/default/authorities/next"
 // trusting is a gate that allows every move and lists the authorities to trust.
 type trusting struct{ list []string }
 
-func (g *trusting) MayMove(*state.Apply, move.Moving) (bool, error)             { return false, nil }
-func (g *trusting) Moved(*state.Apply, move.Moving) error                       { return nil }
+func (g *trusting) MayMove(*state.Apply, storeupdate.Moving) (bool, error)      { return false, nil }
+func (g *trusting) Moved(*state.Apply, storeupdate.Moving) error                { return nil }
 func (g *trusting) MayRaise(*state.Apply, string, string) error                 { return nil }
 func (g *trusting) TrustToProve(*state.Apply, string, string) ([]string, error) { return g.list, nil }
 
@@ -52,11 +52,11 @@ func (m *member) grows() {
 	m.store.Anchors = [][]byte{anchorTwo()}
 }
 
-func (m *member) proven() move.Proven {
+func (m *member) proven() storeupdate.Proven {
 	m.w.t.Helper()
-	var p move.Proven
+	var p storeupdate.Proven
 	m.must(m.w.log.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		p, err = move.ProvenOf(ctx, q, m.name, "node")
+		p, err = storeupdate.ProvenOf(ctx, q, m.name, "node")
 		return err
 	}))
 	return p
@@ -259,7 +259,7 @@ func TestTheServedChainMustLeadToTheIssuerThatSigned(t *testing.T) {
 		return p
 	})
 	wantReason(t, m.report(c, proven), "not-proved")
-	w.log.Clock.Advance(move.ProofTTL)
+	w.log.Clock.Advance(storeupdate.ProofTTL)
 	wantReason(t, m.report(c, proven), "not-proved")
 }
 
@@ -290,8 +290,8 @@ func TestAProbeIsIssuedForAnOpenTaskOfItsProberAlone(t *testing.T) {
 	}
 	probe := func(change func(*clusterv1.RecordCertificate)) error {
 		rec := by.record("", "probe")
-		rec.Store, rec.Task, rec.Template, rec.Issuer = "", named, move.TemplateProbe, resource.Issuer(next, "eu")
-		rec.NotAfterMs = w.log.Clock.Now().Add(move.MaxProbeLife).UnixMilli()
+		rec.Store, rec.Task, rec.Template, rec.Issuer = "", named, storeupdate.TemplateProbe, resource.Issuer(next, "eu")
+		rec.NotAfterMs = w.log.Clock.Now().Add(storeupdate.MaxProbeLife).UnixMilli()
 		change(rec)
 		return w.propose(rec)
 	}
@@ -319,7 +319,7 @@ func TestAProbeIsIssuedForAnOpenTaskOfItsProberAlone(t *testing.T) {
 	by.must(w.Suspend(ctx, by.name, "odd", ann))
 	wantReason(t, probe(func(*clusterv1.RecordCertificate) {}), "agent-suspended")
 	by.must(w.Resume(ctx, by.name, "", ann))
-	w.log.Clock.Advance(move.ProofTTL + time.Millisecond)
+	w.log.Clock.Advance(storeupdate.ProofTTL + time.Millisecond)
 	wantReason(t, probe(func(*clusterv1.RecordCertificate) {}), "task-closed")
 	_, err = w.OpenProbe(ctx, named)
 	wantReason(t, err, "no-task")

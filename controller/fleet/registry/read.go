@@ -8,11 +8,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -38,7 +38,7 @@ func (f *Fleet) GetCluster(ctx context.Context, name string) (Cluster, error) {
 			return Cluster{}, err
 		}
 		if len(cs) == 0 {
-			return Cluster{}, record.NoCluster(name)
+			return Cluster{}, fleetdb.NoCluster(name)
 		}
 		return cs[0], nil
 	})
@@ -135,7 +135,7 @@ func (f *Fleet) GetNode(ctx context.Context, name string) (Node, error) {
 			return Node{}, err
 		}
 		if len(ns) == 0 {
-			return Node{}, record.NoNode(name)
+			return Node{}, fleetdb.NoNode(name)
 		}
 		return ns[0], nil
 	})
@@ -207,14 +207,14 @@ func scanNodeView(r state.Scanner) (n Node, err error) {
 		return n, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", n.Name)
 	}
 	n.reported = &c
-	n.Agent.Version, n.Agent.Protocol, n.Agent.OS, n.Agent.Arch, n.Agent.Mode, n.Agent.Hold = a.Version, a.Protocol, a.Os, a.Arch, record.ModeName(a.Mode), a.Hold
+	n.Agent.Version, n.Agent.Protocol, n.Agent.OS, n.Agent.Arch, n.Agent.Mode, n.Agent.Hold = a.Version, a.Protocol, a.Os, a.Arch, fleetdb.ModeName(a.Mode), a.Hold
 	n.Agent.Region, n.Agent.RegionSource, n.Agent.chooses = a.GetChoice().GetRegion(), a.GetChoice().GetSource(), a.Choice != nil
 	n.Instance = Instance{ClusterName: c.ClusterName, HostID: c.HostId, ConfigPath: c.ConfigPath,
 		ListenAddress: c.ListenAddress, BroadcastAddress: c.BroadcastAddress,
 		RPCAddress: c.RpcAddress, BroadcastRPCAddress: c.BroadcastRpcAddress,
 		StoragePort: c.StoragePort, NativePort: c.NativePort, Datacenter: c.Datacenter,
 		Rack: c.Rack, Version: c.CassandraVersion, Running: c.Running, InternodeTLS: tlsMode(c.Internode)}
-	n.Links, n.Instance.Reload = ring.LinksFrom(n.Name, c.Links), move.ReloadOf(&c)
+	n.Links, n.Instance.Reload = ring.LinksFrom(n.Name, c.Links), storeupdate.ReloadOf(&c)
 	n.Instance.Allows = allowedChanges(c.Migration)
 	for _, file := range c.KeptFiles {
 		n.Instance.KeptFiles = append(n.Instance.KeptFiles, KeptFile{Path: file.Path, Purpose: file.Purpose})
@@ -256,7 +256,7 @@ func (f *Fleet) markRevoked(ctx context.Context, q state.Querier, stores []Store
 
 // addOrders adds what follows if another CA signs for the store.
 func (f *Fleet) addOrders(ctx context.Context, q state.Querier, s *Store) error {
-	if len(s.Ports) != 1 || s.Ports[0].Kind != record.PortName(agentv1.PortKind_PORT_KIND_CQL) {
+	if len(s.Ports) != 1 || s.Ports[0].Kind != fleetdb.PortName(agentv1.PortKind_PORT_KIND_CQL) {
 		return nil
 	}
 
@@ -292,21 +292,21 @@ func storeViews(ctx context.Context, q state.Querier, node string) ([]Store, err
 			&s.rotating, &s.planned, &s.foreign); err != nil {
 			return s, err
 		}
-		s.State, s.KeystoreHash, s.TruststoreHash, s.Wanted, s.Leaf, s.Proven = record.StateName(st), record.HexText(ks), record.HexText(ts), record.HexText(wanted), record.HexText(leaf), record.HexText(proven)
+		s.State, s.KeystoreHash, s.TruststoreHash, s.Wanted, s.Leaf, s.Proven = fleetdb.StateName(st), fleetdb.HexText(ks), fleetdb.HexText(ts), fleetdb.HexText(wanted), fleetdb.HexText(leaf), fleetdb.HexText(proven)
 		s.NotAfter, s.RenewAt, s.moveAt = state.Time(notAfter), state.Time(renewAt), state.Time(renewAt)
 		var x agentv1.StoreFacts
 		if err := proto.Unmarshal(facts, &x); err != nil {
 			return s, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", s.Name)
 		}
-		s.Format, s.KeystorePath, s.TruststorePath, s.Detail = record.FormatName(x.Format), x.KeystorePath, x.TruststorePath, x.Detail
+		s.Format, s.KeystorePath, s.TruststorePath, s.Detail = fleetdb.FormatName(x.Format), x.KeystorePath, x.TruststorePath, x.Detail
 		s.required = nodenames.FromWire(x.GetRequired()).All()
 		for _, p := range x.Ports {
-			s.Ports = append(s.Ports, Port{Kind: record.PortName(p.Kind), Address: p.Address, Port: p.Port})
+			s.Ports = append(s.Ports, Port{Kind: fleetdb.PortName(p.Kind), Address: p.Address, Port: p.Port})
 		}
 		return s, nil
 	}, `SELECT name, generation, installed, reason, state, keystore_sha256, truststore_sha256, wanted_sha256, leaf_sha256, proven_sha256, not_after_ms, renew_at_ms, unproved, facts,
 		wish_authority <> '', plan_hash IS NOT NULL,
-		CASE WHEN state = ? AND (leaf_sha256 IS NULL OR leaf_sha256 IS NOT wanted_sha256) THEN NOT `+record.GivenLeaf+` ELSE 0 END
+		CASE WHEN state = ? AND (leaf_sha256 IS NULL OR leaf_sha256 IS NOT wanted_sha256) THEN NOT `+fleetdb.GivenLeaf+` ELSE 0 END
 		FROM stores WHERE node = ? ORDER BY store`, int(agentv1.InstallState_INSTALL_STATE_FOREIGN), node)
 }
 
@@ -353,13 +353,13 @@ func readMoves(ctx context.Context, q state.Querier, now time.Time, rest string,
 			&before, &after, &m.Detail, &took, &opened, &expires, &closed); err != nil {
 			return m, err
 		}
-		m.Kind, m.Outcome, m.Before, m.After, m.Seconds = record.KindName(kind), record.OutcomeName(outcome), record.HexText(before), record.HexText(after), float64(took)/1000
+		m.Kind, m.Outcome, m.Before, m.After, m.Seconds = fleetdb.KindName(kind), fleetdb.OutcomeName(outcome), fleetdb.HexText(before), fleetdb.HexText(after), float64(took)/1000
 		m.Opened, m.Expires, m.Closed = state.Time(opened), state.Time(expires), state.Time(closed)
-		if m.State == record.MoveOpen && expires <= now.UnixMilli() {
-			m.State = record.MoveLapsed
+		if m.State == fleetdb.MoveOpen && expires <= now.UnixMilli() {
+			m.State = fleetdb.MoveLapsed
 		}
 		if len(issued) > 0 {
-			m.Certificate = resource.Certificate(resource.Segment(m.Node, "tenants"), record.HexText(issued))
+			m.Certificate = resource.Certificate(resource.Segment(m.Node, "tenants"), fleetdb.HexText(issued))
 		}
 		return m, nil
 	}, `SELECT m.claim, m.node, m.incarnation, m.store, m.kind, m.generation, m.state, m.outcome, m.issued_sha256, m.before_sha256, m.after_sha256, m.detail, m.took_ms, m.opened_ms, m.expires_ms, m.closed_ms
@@ -381,8 +381,8 @@ func proofViews(ctx context.Context, q state.Querier, claim string) ([]Proof, er
 		var asked, deadline, ms int64
 		err = r.Scan(&p.Task, &p.Prober, &kind, &p.Port.Address, &p.Port.Port, &verdict, &leaf, &served, &p.Millis,
 			&p.Detail, &asked, &deadline, &ms, &p.Authority, &p.Asked, &anchor)
-		p.Port.Kind, p.Verdict, p.Expected, p.Served = record.PortName(kind), record.VerdictName(verdict), record.HexText(leaf), record.HexText(served)
-		p.Begun, p.Deadline, p.Time, p.Anchor = state.Time(asked), state.Time(deadline), state.Time(ms), record.HexText(anchor)
+		p.Port.Kind, p.Verdict, p.Expected, p.Served = fleetdb.PortName(kind), fleetdb.VerdictName(verdict), fleetdb.HexText(leaf), fleetdb.HexText(served)
+		p.Begun, p.Deadline, p.Time, p.Anchor = state.Time(asked), state.Time(deadline), state.Time(ms), fleetdb.HexText(anchor)
 		return p, err
 	}, `SELECT task, prober, kind, address, port, verdict, leaf_sha256, served_sha256, took_ms, detail, asked_ms, deadline_ms, time_ms, authority, asks, anchor_sha256 FROM proof_tasks WHERE claim = ? ORDER BY asked, task`, claim)
 }

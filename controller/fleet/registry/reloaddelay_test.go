@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
@@ -17,9 +17,9 @@ import (
 // delay that a node can report.
 func TestAClaimLivesForAsLongAsANodesFilesMayTakeToBeInForce(t *testing.T) {
 	t.Parallel()
-	for within, want := range map[time.Duration]time.Duration{0: move.ClaimTTL,
-		21 * time.Minute: move.ClaimTTL + 42*time.Minute, 24 * time.Hour: move.ClaimTTL + 2*move.MaxReloadDelay,
-		-time.Hour: move.ClaimTTL} {
+	for within, want := range map[time.Duration]time.Duration{0: storeupdate.ClaimTTL,
+		21 * time.Minute: storeupdate.ClaimTTL + 42*time.Minute, 24 * time.Hour: storeupdate.ClaimTTL + 2*storeupdate.MaxReloadDelay,
+		-time.Hour: storeupdate.ClaimTTL} {
 		w := newWorld(t)
 		r := w.ring("n1", "n2")
 		until := w.log.Clock.Now().Add(10 * time.Minute)

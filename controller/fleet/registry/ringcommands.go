@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -39,7 +39,7 @@ func (f *Fleet) Members(ctx context.Context, cluster string) (ring.Membership, e
 func requireCluster(ctx context.Context, q state.Querier, cluster string) error {
 	held, err := hasCluster(ctx, q, cluster)
 	if err == nil && !held {
-		err = record.NoCluster(cluster)
+		err = fleetdb.NoCluster(cluster)
 	}
 	return err
 }
@@ -64,11 +64,11 @@ func (f *Fleet) Clients(ctx context.Context, cluster string) (ring.SeenClients, 
 // AskHealth asks every agent of a cluster to check its ring now, and returns the request's number. Answers to this
 // request or a later one carry at least that number.
 func AskHealth(a *state.Apply, cluster string) (look uint64, err error) {
-	if err := record.ScopeExists(a, cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, cluster); err != nil {
 		return 0, err
 	}
 	look, err = ring.RequestHealth(a, cluster)
-	record.SignalTarget(a, cluster)
+	fleetdb.SignalTarget(a, cluster)
 	return look, err
 }
 

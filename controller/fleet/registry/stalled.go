@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ahead"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/restoredrift"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -24,7 +24,7 @@ func StalledStores(ctx context.Context, q state.Querier, cluster string) (map[st
 		stalled[resource.Store(b.Node, b.Store)] = problem + "; " + remedy
 	}
 
-	changed, restore, err := ahead.ChangedStores(ctx, q, cluster)
+	changed, restore, err := restoredrift.ChangedStores(ctx, q, cluster)
 	if err != nil {
 		return nil, fmt.Errorf("compare %s with the restored backup: %w", cluster, err)
 	}
@@ -34,7 +34,7 @@ func StalledStores(ctx context.Context, q state.Querier, cluster string) (map[st
 			return nil, fmt.Errorf("compare the CA of %s: %w", s.Node, err)
 		}
 		if isForgotten {
-			stalled[resource.Store(s.Node, s.Store)] = "the cluster named its CA only after the restored backup; " + ahead.ForgottenCARemedy(cluster)
+			stalled[resource.Store(s.Node, s.Store)] = "the cluster named its CA only after the restored backup; " + restoredrift.ForgottenCARemedy(cluster)
 		}
 	}
 	return stalled, nil

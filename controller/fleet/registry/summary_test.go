@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 )
 
 func TestTroublesCountNodesAndNotConditions(t *testing.T) {
@@ -30,7 +30,7 @@ func TestOnlyExpectedAgentsCountForAnUpgrade(t *testing.T) {
 	var active Node
 	active.Agent.Version = "v1.0.0"
 	revoked, released := active, active
-	revoked.State, released.lifecycle.Released = record.Revoked, 1
+	revoked.State, released.lifecycle.Released = fleetdb.Revoked, 1
 	version := func(n Node) string { return verdictOf(n, time.Time{}).version }
 	if version(active) != "v1.0.0" || version(revoked) != "" || version(released) != "" {
 		t.Errorf("active %q, revoked %q, released %q", version(active), version(revoked), version(released))

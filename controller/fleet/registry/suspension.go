@@ -1,7 +1,7 @@
 package registry
 
 import (
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -10,7 +10,7 @@ import (
 // setSuspensionLevel records the level of a suspension, or checks it when the node is resumed or removed. A join with a token
 // also ends a suspension, so the node's open tokens are revoked, and a new one needs the suspension's level.
 func setSuspensionLevel(a *state.Apply, c *clusterv1.SetAgentState) error {
-	if c.State != record.Suspended {
+	if c.State != fleetdb.Suspended {
 		return restriction.Suspension.Lift(a, c.Node)
 	}
 	tokens, err := state.Collect(a.Context(), a.Querier(), state.Text,

@@ -12,15 +12,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -53,7 +53,7 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 			return nil, err
 		}
 		if !ok {
-			return nil, record.NoNode(node)
+			return nil, fleetdb.NoNode(node)
 		}
 		n, err := nodenames.FromColumn(names)
 		if err != nil {
@@ -103,7 +103,7 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		if t.Protection, err = protection.TargetFor(ctx, q, cluster, node, f.clock.Now()); err != nil {
 			return nil, err
 		}
-		if slices.Contains(t.Protection.GetRequired(), tlschange.LocalLogins) {
+		if slices.Contains(t.Protection.GetRequired(), nodeconfig.LocalLogins) {
 			if soon := f.clock.Now().Add(recountEvery); recheck.IsZero() || soon.Before(recheck) {
 				recheck = soon
 			}
@@ -140,7 +140,7 @@ func setLifecycleFields(ctx context.Context, q state.Querier, cluster string, t 
 	}
 	foreign, err := state.Collect(ctx, q, state.Text,
 		`SELECT store FROM stores WHERE node = ? AND leaf_sha256 IS NOT NULL AND wanted_sha256 IS NULL
-		AND (state IN (?,?) OR installed > 0) AND NOT `+record.GivenLeaf+` ORDER BY store`, t.Node,
+		AND (state IN (?,?) OR installed > 0) AND NOT `+fleetdb.GivenLeaf+` ORDER BY store`, t.Node,
 		int(agentv1.InstallState_INSTALL_STATE_FOREIGN), int(agentv1.InstallState_INSTALL_STATE_FAILED))
 	for _, s := range t.Stores {
 		s.TrustOnly = slices.Contains(foreign, s.Store)
@@ -157,14 +157,14 @@ func storeTargets(ctx context.Context, q state.Querier, node string, n nodenames
 			s.RenewAt = timestamppb.New(state.Time(renewAt))
 		}
 		return s, err
-	}, `SELECT store, generation, renew_at_ms, coalesce(wanted_sha256, CASE WHEN `+record.GivenLeaf+
+	}, `SELECT store, generation, renew_at_ms, coalesce(wanted_sha256, CASE WHEN `+fleetdb.GivenLeaf+
 		` THEN leaf_sha256 END), reason, wish_move, plan_hash, kept_sha256, kept_done FROM stores WHERE node = ? ORDER BY store`, node)
 }
 
 // targetGeneration returns the index of the newest log entry that changed the node's target. It never decreases,
 // because each of its parts only grows.
 func targetGeneration(ctx context.Context, q state.Querier, node string) (g uint64, err error) {
-	s := record.Scopes(node)
+	s := fleetdb.Scopes(node)
 	err = q.QueryRowContext(ctx,
 		`SELECT max(coalesce((SELECT changed FROM nodes WHERE name = ?), 0), coalesce((SELECT changed FROM clusters WHERE name = ?), 0),
 		coalesce((SELECT max(generation) FROM stores WHERE node = ?), 0), coalesce((SELECT max(changed) FROM freezes WHERE scope IN (?,?,?,?)), 0))`,

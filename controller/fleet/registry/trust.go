@@ -5,8 +5,8 @@ import (
 	"crypto/sha256"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -32,7 +32,7 @@ func (f *Fleet) AddAnchor(ctx context.Context, trustDomain string, spec trust.An
 		return trust.Anchor{}, err
 	}
 	sum := sha256.Sum256(spec.Certificate.Raw)
-	return f.GetAnchor(ctx, resource.Anchor(trustDomain, record.HexText(sum[:])))
+	return f.GetAnchor(ctx, resource.Anchor(trustDomain, fleetdb.HexText(sum[:])))
 }
 
 // RemoveAnchor unregisters an external anchor. Nodes that joined with it stay, and no truststore changes.

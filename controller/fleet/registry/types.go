@@ -3,7 +3,7 @@ package registry
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
@@ -107,22 +107,22 @@ type AgentView struct {
 
 // Instance describes Cassandra as the agent detected it.
 type Instance struct {
-	ClusterName         string       `json:"clusterName,omitempty"`
-	HostID              string       `json:"hostId,omitempty"`
-	ConfigPath          string       `json:"configPath,omitempty"`
-	ListenAddress       string       `json:"listenAddress,omitempty"`
-	BroadcastAddress    string       `json:"broadcastAddress,omitempty"`
-	RPCAddress          string       `json:"rpcAddress,omitempty"`
-	BroadcastRPCAddress string       `json:"broadcastRpcAddress,omitempty"`
-	StoragePort         uint32       `json:"storagePort,omitempty"`
-	NativePort          uint32       `json:"nativePort,omitempty"`
-	Datacenter          string       `json:"datacenter,omitempty"`
-	Rack                string       `json:"rack,omitempty"`
-	Version             string       `json:"version,omitempty"`
-	Running             bool         `json:"running"`
-	Findings            []Finding    `json:"findings,omitempty"`
-	InternodeTLS        string       `json:"internodeTls,omitempty" enum:"none,one-way,mutual" doc:"as cassandra.yaml sets it; absent if unknown"`
-	Reload              *move.Reload `json:"reload,omitempty" doc:"how Cassandra is made to read its stores again"`
+	ClusterName         string              `json:"clusterName,omitempty"`
+	HostID              string              `json:"hostId,omitempty"`
+	ConfigPath          string              `json:"configPath,omitempty"`
+	ListenAddress       string              `json:"listenAddress,omitempty"`
+	BroadcastAddress    string              `json:"broadcastAddress,omitempty"`
+	RPCAddress          string              `json:"rpcAddress,omitempty"`
+	BroadcastRPCAddress string              `json:"broadcastRpcAddress,omitempty"`
+	StoragePort         uint32              `json:"storagePort,omitempty"`
+	NativePort          uint32              `json:"nativePort,omitempty"`
+	Datacenter          string              `json:"datacenter,omitempty"`
+	Rack                string              `json:"rack,omitempty"`
+	Version             string              `json:"version,omitempty"`
+	Running             bool                `json:"running"`
+	Findings            []Finding           `json:"findings,omitempty"`
+	InternodeTLS        string              `json:"internodeTls,omitempty" enum:"none,one-way,mutual" doc:"as cassandra.yaml sets it; absent if unknown"`
+	Reload              *storeupdate.Reload `json:"reload,omitempty" doc:"how Cassandra is made to read its stores again"`
 
 	Allows []string `json:"allows,omitempty" doc:"what agent.yaml allows: edit, restart and, in a cluster with protections, repair"`
 

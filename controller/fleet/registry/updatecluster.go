@@ -3,7 +3,7 @@ package registry
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -24,7 +24,7 @@ func applyUpdateCluster(a *state.Apply, c *clusterv1.UpdateCluster) (*clusterv1.
 	n, err := state.Affected(a.Exec(`UPDATE clusters SET cassandra_name = coalesce(?, cassandra_name), region = coalesce(?, region),
 		updated_ms = ?, revision = ? WHERE name = ?`, c.CassandraName, c.Region, a.Now.UnixMilli(), a.Index, c.Name))
 	if err == nil && n == 0 {
-		err = record.NoCluster(c.Name)
+		err = fleetdb.NoCluster(c.Name)
 	}
 	a.Touch(state.Updated, c.Name)
 	return &clusterv1.Empty{}, err

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -127,7 +127,7 @@ func (f *Fleet) eachVerdict(ctx context.Context, visit func(node string, v *verd
 			return err
 		}
 	}
-	c.revision, c.hasPostponed = revision, c.hasPostponed && !changed.scopes[record.System]
+	c.revision, c.hasPostponed = revision, c.hasPostponed && !changed.scopes[fleetdb.System]
 	for node, v := range c.byNode {
 		visit(node, v)
 	}
@@ -136,16 +136,16 @@ func (f *Fleet) eachVerdict(ctx context.Context, visit func(node string, v *verd
 
 // postponeSystem takes a change of the whole system out of changed, or puts a postponed one back.
 func (c *verdicts) postponeSystem(changed changedNames, postpone bool, now time.Time) {
-	if !changed.scopes[record.System] && !c.hasPostponed {
+	if !changed.scopes[fleetdb.System] && !c.hasPostponed {
 		return
 	}
 	if !postpone || c.revision == 0 {
-		changed.scopes[record.System] = true
+		changed.scopes[fleetdb.System] = true
 		return
 	}
 
 	c.hasPostponed = true
-	delete(changed.scopes, record.System)
+	delete(changed.scopes, fleetdb.System)
 
 	expiresSoon := func(s StoreOutline) bool {
 		return !s.NotAfter.IsZero() && s.NotAfter.Before(now.Add(health.LeafWarning))
@@ -165,7 +165,7 @@ type changedNames struct {
 
 func (c changedNames) add(change state.Change) {
 	switch name := change.Resource; {
-	case name == record.System:
+	case name == fleetdb.System:
 		c.scopes[name] = true
 	case !strings.HasPrefix(name, "tenants/"):
 	case resource.Segment(name, "nodes") == resource.Last(name):
@@ -204,7 +204,7 @@ func (f *Fleet) changedSince(ctx context.Context, revision uint64) (changedNames
 		since = changes[len(changes)-1].Revision
 	}
 	if !complete {
-		f.verdicts.byNode, f.verdicts.revision, c.scopes[record.System] = map[string]*verdict{}, 0, true
+		f.verdicts.byNode, f.verdicts.revision, c.scopes[fleetdb.System] = map[string]*verdict{}, 0, true
 	}
 	return c, nil
 }
@@ -226,7 +226,7 @@ func (f *Fleet) outdatedNodes(ctx context.Context, c changedNames) ([]string, er
 	}
 	for scope := range c.scopes {
 		nodes, err := state.Select(ctx, f.read, state.Text, `SELECT n.name FROM clusters c CROSS JOIN nodes n ON n.cluster = c.name
-			WHERE ?1 IN (?2, c.name, c.trust_domain) OR c.name BETWEEN ?1 || '/' AND ?1 || '0'`, scope, record.System)
+			WHERE ?1 IN (?2, c.name, c.trust_domain) OR c.name BETWEEN ?1 || '/' AND ?1 || '0'`, scope, fleetdb.System)
 		if err != nil {
 			return nil, err
 		}

@@ -9,7 +9,7 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -35,7 +35,7 @@ func (k *walk) holders() map[string]bool {
 			out[m.name] = true
 		}
 		for _, s := range n.Stores {
-			if s.Unproved && n.State != record.Revoked {
+			if s.Unproved && n.State != fleetdb.Revoked {
 				out[m.name] = true
 			}
 		}
@@ -90,7 +90,7 @@ func (k *walk) report(t *rapid.T) {
 
 func (k *walk) proveAll(t *rapid.T) {
 	m := k.pick(t)
-	tasks, prober, err := k.RequestProofs(ctx, record.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
+	tasks, prober, err := k.RequestProofs(ctx, fleetdb.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: k.claims[m], Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, everywhere)
 	if err != nil {
 		return

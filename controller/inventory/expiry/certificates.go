@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/apitls"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -69,7 +69,7 @@ func (c *Catalog) internodeUses(ctx context.Context, a authority.Authority) (map
 
 	all, err := c.UsedBy(ctx, a.Name)
 	for _, u := range all {
-		if u.Kind == uses.Internode {
+		if u.Kind == cadeps.Internode {
 			clusters[u.Issuer] = u.Name
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/apitls"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -76,7 +76,7 @@ type Catalog struct {
 	Env         feature.Env
 	People      *access.People
 	Authorities *authority.Authorities
-	UsedBy      uses.Finder
+	UsedBy      cadeps.Finder
 	AppCerts    *appcerts.Index
 	APIPort     *apitls.Port
 	Login       login.Config

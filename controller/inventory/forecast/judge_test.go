@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -30,7 +30,7 @@ func TestAForecastNamesTheCausesOfItsOwnStoreWithTheCertainOnesFirst(t *testing.
 	unreachable := func(way string, running bool) change {
 		return func(e *evidence) {
 			e.cluster.ringErrors = map[string]string{node: "connection refused"}
-			e.node.Instance.Running, e.node.Instance.Reload = running, &move.Reload{Way: way}
+			e.node.Instance.Running, e.node.Instance.Reload = running, &storeupdate.Reload{Way: way}
 		}
 	}
 	refused := func(e *evidence) { e.refusal = fault.New(fault.Refused, "policy", "the name is not allowed") }

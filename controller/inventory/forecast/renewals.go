@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/rehearsal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -38,7 +38,7 @@ type scheduledStore struct {
 }
 
 // managedSQL is the condition that node n with agent g was neither removed nor released.
-const managedSQL = `g.state <> '` + record.Revoked + `'
+const managedSQL = `g.state <> '` + fleetdb.Revoked + `'
 	AND NOT EXISTS (SELECT 1 FROM cluster_lives l WHERE l.cluster = n.cluster AND l.released_ms > 0)`
 
 // scheduledStores returns the stores in a scope that are due before a time, earliest first.
@@ -52,7 +52,7 @@ func (f *Forecaster) scheduledStores(ctx context.Context, in Scope, before time.
 	all, err := state.Read(ctx, f.Store, func(ctx context.Context, q state.Querier) ([]scheduledStore, error) {
 		// The ledger may have archived an expired certificate. Its store then counts with the default lifetime.
 		// A store that cannot be read expires with the last certificate that was issued for it.
-		return state.Collect(ctx, q, scan, `SELECT s.name, s.node, c.name, `+move.AuthorityOf+`, c.region, s.renew_at_ms,
+		return state.Collect(ctx, q, scan, `SELECT s.name, s.node, c.name, `+storeupdate.AuthorityOf+`, c.region, s.renew_at_ms,
 			coalesce(nullif(s.not_after_ms, 0), (SELECT not_after FROM certificates WHERE sha256 = s.wanted_sha256), 0),
 			coalesce(x.not_after - x.create_time, ?)
 			FROM stores s JOIN nodes n ON n.name = s.node JOIN clusters c ON c.name = n.cluster
@@ -163,7 +163,7 @@ func (f *Forecaster) readCluster(ctx context.Context, cluster string, now time.T
 		for _, n := range nodes {
 			c.nodes[n.Name], hasObstacle = n, hasObstacle || n.Obstacle != nil
 			unproved := slices.ContainsFunc(n.Stores, func(s registry.Store) bool { return s.Unproved })
-			if unproved && n.State != record.Revoked && awayFor(n, now) >= grace {
+			if unproved && n.State != fleetdb.Revoked && awayFor(n, now) >= grace {
 				c.stalled = n.Name
 			}
 		}
@@ -201,5 +201,5 @@ func readInstalls(ctx context.Context, q state.Querier, cluster string) ([]insta
 		SELECT m.node, m.detail, m.outcome, row_number() OVER (PARTITION BY m.node ORDER BY m.opened DESC) AS age
 		FROM moves m JOIN nodes n ON n.name = m.node AND n.incarnation = m.incarnation WHERE m.cluster = ? AND m.state = ?
 	) WHERE age <= ? ORDER BY node, age`, int(agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN),
-		int(agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN), cluster, record.MoveClosed, historyLength)
+		int(agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN), cluster, fleetdb.MoveClosed, historyLength)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func expiries(a *cli.App) *cobra.Command {
@@ -24,7 +24,7 @@ func expiries(a *cli.App) *cobra.Command {
 	f.String("renewed-by", "", "csm, use (it lasts while it is in use), person, or none (it is meant to end)")
 	f.String("owner", "", "an owner, such as user:ada")
 	f.String("expires-within", "", "a time such as 30d; includes what has expired")
-	columns := []ui.Column{{Name: "KIND"}, {Name: "WHAT"}, {Name: "TENANT"}, {Name: "DATE"}, {Name: "EXPIRES"}, {Name: "LAST USED"},
+	columns := []term.Column{{Name: "KIND"}, {Name: "WHAT"}, {Name: "TENANT"}, {Name: "DATE"}, {Name: "EXPIRES"}, {Name: "LAST USED"},
 		{Name: "RENEWED BY"}, {Name: "OWNER"}, {Name: "TO RENEW", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		var filter []string

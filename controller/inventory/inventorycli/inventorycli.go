@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func placeOf(u api.InventoryUse) string {
@@ -77,7 +77,7 @@ func list(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		view := ui.View{Object: doc, Items: raws, Table: table(s, all)}
+		view := term.View{Object: doc, Items: raws, Table: table(s, all)}
 		if len(all) == *limit && *limit > 0 {
 			view.Note = "there may be more; --limit 0 lists all"
 		}
@@ -85,8 +85,8 @@ func list(a *cli.App) *cobra.Command {
 	})
 }
 
-func table(s *cli.Session, all []api.InventoryItem) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "SHA256"}, {Name: "SUBJECT"}, {Name: "EXPIRES"}, {Name: "STATUS"}, {Name: "OWNER"},
+func table(s *cli.Session, all []api.InventoryItem) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "SHA256"}, {Name: "SUBJECT"}, {Name: "EXPIRES"}, {Name: "STATUS"}, {Name: "OWNER"},
 		{Name: "USED AT"}, {Name: "SINCE"}, {Name: "ISSUER", Wide: true}}}
 	for _, i := range all {
 		where := "-"
@@ -114,7 +114,7 @@ func get(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var p ui.Pairs
+		var p term.Pairs
 		for _, pair := range [][2]string{{"sha256", i.SHA256}, {"subject", i.Subject}, {"issuer", i.Issuer}, {"key", i.KeyAlgorithm},
 			{"names", strings.Join(slices.Concat(i.DNS, i.IPs, i.URIs), ", ")}, {"expires", s.At(i.NotAfter)},
 			{"status", statusOf(i)}, {"owner", ownerOf(i)}} {
@@ -126,7 +126,7 @@ func get(a *cli.App) *cobra.Command {
 		for _, u := range i.Uses {
 			p.Add(u.Source, "%s since %s", placeOf(u), s.At(u.Since))
 		}
-		return s.Print(ui.View{Object: raw, Pairs: p})
+		return s.Print(term.View{Object: raw, Pairs: p})
 	})
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm system ledger` command.
@@ -26,8 +26,8 @@ func status(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, _ []string) error { return cli.PrintGet(s, op.GetLedger(), ledgerView) })
 }
 
-func ledgerView(s *cli.Session, l api.Ledger) ui.View {
-	var p ui.Pairs
+func ledgerView(s *cli.Session, l api.Ledger) term.View {
+	var p term.Pairs
 	p.Add("kind", "%s", l.Phase)
 	if l.Job != "" {
 		p.Add("job", "%s", l.Job)
@@ -51,7 +51,7 @@ func ledgerView(s *cli.Session, l api.Ledger) ui.View {
 	for _, c := range l.Conditions {
 		p.Add(c.Severity, "%s: %s", c.Message, c.Remedy)
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func migrate(a *cli.App) *cobra.Command {

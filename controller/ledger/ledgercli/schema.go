@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func schema(a *cli.App) *cobra.Command {
@@ -18,8 +18,8 @@ func schema(a *cli.App) *cobra.Command {
 			"A superuser runs them, and can repeat them. They set no password.",
 		Example: "  csm system ledger schema > ledger.cql\n  cqlsh -f ledger.cql"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return cli.PrintGet(s, op.GetLedgerSchema(), func(_ *cli.Session, v api.LedgerSchema) ui.View {
-			return ui.View{Text: strings.Join(slices.Concat(v.Keyspace, v.Role), ";\n") + ";\n"}
+		return cli.PrintGet(s, op.GetLedgerSchema(), func(_ *cli.Session, v api.LedgerSchema) term.View {
+			return term.View{Text: strings.Join(slices.Concat(v.Keyspace, v.Role), ";\n") + ";\n"}
 		})
 	})
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
@@ -120,7 +120,7 @@ func (l *logins) withPassword(ctx context.Context, n *Node, p Port, o cql.Option
 	conn, err := l.dial(ctx, o)
 	if first {
 		l.accepted, l.refused = err == nil, fault.HasReason(err, "cql-login-refused")
-		if (l.accepted || l.refused) && l.User == tlschange.DefaultRole && l.Password == tlschange.DefaultRole {
+		if (l.accepted || l.refused) && l.User == nodeconfig.DefaultRole && l.Password == nodeconfig.DefaultRole {
 			l.noteDefault(err)
 		}
 	}
@@ -169,7 +169,7 @@ func (l *logins) withDefault(ctx context.Context, n *Node, o cql.Options) *cql.C
 		return nil
 	}
 
-	o.Username, o.Password = tlschange.DefaultRole, []byte(tlschange.DefaultRole)
+	o.Username, o.Password = nodeconfig.DefaultRole, []byte(nodeconfig.DefaultRole)
 	conn, err := l.dial(ctx, o)
 	if l.noteDefault(err); l.defaultWorks == nil {
 		n.obstacles = append(n.obstacles, "the default password got no clear answer: "+rootCause(err))
@@ -179,7 +179,7 @@ func (l *logins) withDefault(ctx context.Context, n *Node, o cql.Options) *cql.C
 
 func (l *logins) noteDefault(err error) {
 	l.defaultTried = true
-	if answer, ok := errors.AsType[*cql.Error](err); err == nil || ok && tlschange.RefusesLogin(answer.Message) {
+	if answer, ok := errors.AsType[*cql.Error](err); err == nil || ok && nodeconfig.RefusesLogin(answer.Message) {
 		l.defaultWorks = new(err == nil)
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"sync"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 )
 
 // AuditLog is what channels deliver.
@@ -63,7 +63,7 @@ func (n *Notifier) reconcile(ctx context.Context, workers map[string]running, sh
 	if err != nil {
 		return err
 	}
-	channels = slices.DeleteFunc(channels, func(c Channel) bool { return !duty.Covers(ctx, c.Name) })
+	channels = slices.DeleteFunc(channels, func(c Channel) bool { return !tenantscope.Covers(ctx, c.Name) })
 	wanted := map[string]running{}
 	for _, c := range channels {
 		r := running{revision: c.Revision}

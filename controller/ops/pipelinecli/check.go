@@ -9,9 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // levels are those of findings, from the lowest.
@@ -44,7 +44,7 @@ func (j *job) check(s *cli.Session) error {
 		s.Say("the checks passed")
 		return nil
 	}
-	view := ui.View{Object: all, Table: &ui.Table{Columns: []ui.Column{{Name: "ID"}, {Name: "SUBJECT"}, {Name: "PROBLEM"}}}}
+	view := term.View{Object: all, Table: &term.Table{Columns: []term.Column{{Name: "ID"}, {Name: "SUBJECT"}, {Name: "PROBLEM"}}}}
 	for _, f := range all {
 		view.Table.Add(fmt.Sprintf("%.16s", resource.Last(f.Name)), f.Subject, f.Problem)
 		view.Items = append(view.Items, f)

@@ -11,8 +11,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustrulecli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 type job struct {
@@ -110,7 +110,7 @@ func (j *job) login(a *cli.App, cmd *cobra.Command) (*cli.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	global := ui.Of(cmd)
+	global := term.Of(cmd)
 	env := global.Env
 	global.Env = func(name string) string {
 		if name == "CSM_API_KEY" {

@@ -5,12 +5,12 @@ package restore
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ahead"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/restoredrift"
 	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
@@ -81,7 +81,7 @@ func applySettle(a *state.Apply, _ *clusterv1.SettleRestore) error {
 	}
 	// The outcomes and proofs of these moves were lost. Waiting for them would block every renewal of their rings.
 	if _, err := a.Exec(`UPDATE moves SET state = ?, closed_ms = ?, detail = ? WHERE state = ? AND opened < ?`,
-		record.MoveLapsed, a.Now.UnixMilli(), abortNote, record.MoveOpen, status.Index); err != nil {
+		fleetdb.MoveLapsed, a.Now.UnixMilli(), abortNote, fleetdb.MoveOpen, status.Index); err != nil {
 		return err
 	}
 	if _, err := a.Exec(`UPDATE stores SET unproved = 0 WHERE unproved = 1
@@ -107,11 +107,11 @@ func settleCluster(a *state.Apply, cluster string) error {
 	if err := rollout.AbortRestored(a, cluster, abortNote); err != nil {
 		return err
 	}
-	if err := migration.AbortRestored(a, cluster, abortNote); err != nil {
+	if err := securing.AbortRestored(a, cluster, abortNote); err != nil {
 		return err
 	}
 	a.Touch(state.Updated, cluster)
-	record.SignalWave(a, cluster)
+	fleetdb.SignalWave(a, cluster)
 	return rotation.ForgetWaves(a, cluster)
 }
 
@@ -125,7 +125,7 @@ func applyFollow(a *state.Apply, c *clusterv1.FollowRing) error {
 			return err
 		}
 	}
-	stores, err := ahead.Stores(a.Context(), a.Querier(), c.Cluster, c.Cluster, status.Index)
+	stores, err := restoredrift.Stores(a.Context(), a.Querier(), c.Cluster, c.Cluster, status.Index)
 	if err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func applyFollow(a *state.Apply, c *clusterv1.FollowRing) error {
 		if err := rotation.KeepNewCA(a, c.Cluster, s.Node, s.Store); err != nil {
 			return err
 		}
-		if err := move.Raise(a, move.Request{Node: s.Node, Store: s.Store, Reason: ahead.Reason}); err != nil {
+		if err := storeupdate.Raise(a, storeupdate.Request{Node: s.Node, Store: s.Store, Reason: restoredrift.Reason}); err != nil {
 			return err
 		}
 	}
@@ -161,7 +161,7 @@ func applyResume(a *state.Apply, _ *clusterv1.ResumeRestore) error {
 	}
 	a.Touch(state.Updated, Name)
 	a.Record(resumed.On(Name).With("source", status.Source))
-	record.SignalTarget(a, record.System)
+	fleetdb.SignalTarget(a, fleetdb.System)
 	_, err = a.Exec(`UPDATE restores SET resumed_ms = ? WHERE idx = ? AND resumed_ms = 0`, a.Now.UnixMilli(), status.Index)
 	return err
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ahead"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/restoredrift"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -66,7 +66,7 @@ func (c *comparison) compareMembers(ctx context.Context, q state.Querier, status
 	silent, err := state.Collect(ctx, q, state.Text, `SELECT substr(n.name, length(n.cluster || '/nodes/') + 1) FROM nodes n
 		JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
 		WHERE n.cluster = ?1 AND g.state <> ?2 AND NOT (g.connected = 1 AND g.transition_ms >= ?3) ORDER BY 1`,
-		c.cluster, record.Revoked, status.Time.UnixMilli())
+		c.cluster, fleetdb.Revoked, status.Time.UnixMilli())
 	if err != nil {
 		return err
 	}
@@ -123,11 +123,11 @@ func (c *comparison) comparePeers(ctx context.Context, q state.Querier) error {
 }
 
 func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust.Trust, status restored.Status, now time.Time) error {
-	stores, err := ahead.Stores(ctx, q, c.cluster, c.cluster, status.Index)
+	stores, err := restoredrift.Stores(ctx, q, c.cluster, c.cluster, status.Index)
 	if err != nil {
 		return err
 	}
-	nodes := func(match func(ahead.Store) bool) (names []string) {
+	nodes := func(match func(restoredrift.Store) bool) (names []string) {
 		for _, s := range stores {
 			if match(s) {
 				names = append(names, resource.Last(s.Node))
@@ -137,11 +137,11 @@ func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust
 	}
 	follow := &clusterv1.FollowRing{Cluster: c.cluster}
 	for _, sum := range t.Anchors {
-		if slices.ContainsFunc(stores, func(s ahead.Store) bool { return record.Contains(s.Retired, sum) }) {
+		if slices.ContainsFunc(stores, func(s restoredrift.Store) bool { return fleetdb.Contains(s.Retired, sum) }) {
 			follow.Retired = append(follow.Retired, sum)
 		}
 	}
-	if retiring := nodes(func(s ahead.Store) bool { return len(s.Retired) > 0 }); len(retiring) > 0 {
+	if retiring := nodes(func(s restoredrift.Store) bool { return len(s.Retired) > 0 }); len(retiring) > 0 {
 		if follow.Authority, err = findSuccessor(ctx, q, c.cluster, stores, now); err != nil || follow.Authority == "" {
 			c.add(health.Error, "moved to a CA that the backup cannot identify", retiring,
 				"CSM renews none of these nodes. Restore a newer backup, or import that CA (`csm ca import`) and resume again")
@@ -158,9 +158,9 @@ func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust
 	if len(forgotten) > 0 {
 		c.follow = follow
 		c.add(health.Error, "serve a certificate of a CA that the cluster named after the backup, and keep it for now",
-			nodes(forgotten.contains), ahead.ForgottenCARemedy(c.cluster))
+			nodes(forgotten.contains), restoredrift.ForgottenCARemedy(c.cluster))
 	}
-	if changed := nodes(func(s ahead.Store) bool { return s.NeedsRenewal() && !forgotten.contains(s) }); len(changed) > 0 {
+	if changed := nodes(func(s restoredrift.Store) bool { return s.NeedsRenewal() && !forgotten.contains(s) }); len(changed) > 0 {
 		signers, err := describeSigners(ctx, q, t.Authority, c.cluster)
 		if err != nil {
 			return err
@@ -176,18 +176,18 @@ func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust
 			fmt.Sprintf("on resume, they get a certificate of the CA %s, one node at a time", signers)+exception)
 	}
 	c.add(health.Warning, "changed after the backup, in which they have another CA's certificate",
-		nodes(func(s ahead.Store) bool { return s.Changed && s.Foreign }), "CSM does not renew them until a rotation takes them over")
+		nodes(func(s restoredrift.Store) bool { return s.Changed && s.Foreign }), "CSM does not renew them until a rotation takes them over")
 	c.add(health.Info, "have a requested change that has not begun",
-		nodes(func(s ahead.Store) bool { return status.Held && s.Requested && !s.Changed && !s.Foreign }), "on resume, it begins")
+		nodes(func(s restoredrift.Store) bool { return status.Held && s.Requested && !s.Changed && !s.Foreign }), "on resume, it begins")
 	return nil
 }
 
 // storeSet holds the full names of stores.
 type storeSet map[string]bool
 
-func (set storeSet) contains(s ahead.Store) bool { return set[resource.Store(s.Node, s.Store)] }
+func (set storeSet) contains(s restoredrift.Store) bool { return set[resource.Store(s.Node, s.Store)] }
 
-func underForgottenCA(ctx context.Context, q state.Querier, stores []ahead.Store, since uint64) (storeSet, error) {
+func underForgottenCA(ctx context.Context, q state.Querier, stores []restoredrift.Store, since uint64) (storeSet, error) {
 	set := storeSet{}
 	for _, s := range stores {
 		isForgotten, err := s.HasForgottenCA(ctx, q, since)
@@ -219,11 +219,11 @@ func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]he
 			if err != nil {
 				return nil, err
 			}
-			stores, err := ahead.Stores(ctx, q, cluster, cluster, status.Index)
+			stores, err := restoredrift.Stores(ctx, q, cluster, cluster, status.Index)
 			if err != nil {
 				return nil, err
 			}
-			if !t.Released && slices.ContainsFunc(stores, func(s ahead.Store) bool { return len(s.Retired) > 0 }) {
+			if !t.Released && slices.ContainsFunc(stores, func(s restoredrift.Store) bool { return len(s.Retired) > 0 }) {
 				found = append(found, HeldCondition(cluster, status,
 					"renewals in "+displayName(cluster)+" wait: the ring has retired a CA that the restored state still uses"))
 			}
@@ -235,7 +235,7 @@ func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]he
 			if !t.Released && len(forgotten) > 0 {
 				found = append(found, cqlCAForgotten.On(cluster, "CQL ports that are not renewed: %d; the cluster named their CA "+
 					"only after the restored backup", len(forgotten)).From(status.Time).
-					Fix(ahead.ForgottenCARemedy(cluster), ahead.ForgottenCACommand(cluster)).Via(health.OpenCluster))
+					Fix(restoredrift.ForgottenCARemedy(cluster), restoredrift.ForgottenCACommand(cluster)).Via(health.OpenCluster))
 			}
 		}
 		return found, err
@@ -251,7 +251,7 @@ func HeldCondition(name string, status restored.Status, message string) health.C
 }
 
 // findSuccessor returns the one authority of the tenant that all changed stores trust, or "" if there is none or several.
-func findSuccessor(ctx context.Context, q state.Querier, cluster string, stores []ahead.Store, now time.Time) (string, error) {
+func findSuccessor(ctx context.Context, q state.Querier, cluster string, stores []restoredrift.Store, now time.Time) (string, error) {
 	names, err := state.Collect(ctx, q, state.Text, `SELECT name FROM authorities WHERE name BETWEEN ?1 || '/' AND ?1 || '0' ORDER BY 1`,
 		resource.Parent(cluster))
 	if err != nil {
@@ -265,8 +265,8 @@ func findSuccessor(ctx context.Context, q state.Querier, cluster string, stores 
 		}
 		if slices.ContainsFunc(a.Roots(now), func(der []byte) bool {
 			sum := sha256.Sum256(der)
-			return !slices.ContainsFunc(stores, func(s ahead.Store) bool {
-				return s.Changed && len(s.Trusted) > 0 && !record.Contains(s.Trusted, sum[:])
+			return !slices.ContainsFunc(stores, func(s restoredrift.Store) bool {
+				return s.Changed && len(s.Trusted) > 0 && !fleetdb.Contains(s.Trusted, sum[:])
 			})
 		}) {
 			trusted = append(trusted, name)

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -39,7 +39,7 @@ func (s api) placed(ctx context.Context, name string, wanted func(restriction.Ki
 	}
 	for _, z := range freezes {
 		if lacksLevel(restriction.Freeze, z.Scope) {
-			level, err := s.levelOfActor(ctx, z.Actor, record.ScopeKind(z.Scope)+":freeze", z.Scope)
+			level, err := s.levelOfActor(ctx, z.Actor, fleetdb.ScopeKind(z.Scope)+":freeze", z.Scope)
 			if err != nil {
 				return nil, err
 			}

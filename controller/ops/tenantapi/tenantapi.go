@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -18,7 +18,7 @@ import (
 // Deps are the packages that hold a tenant's resources.
 type Deps struct {
 	Config      tenant.Config
-	UsedBy      uses.Finder
+	UsedBy      cadeps.Finder
 	Fleet       *registry.Fleet
 	Authorities *authority.Authorities
 	Ledger      ledger.Ledger

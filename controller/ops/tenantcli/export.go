@@ -17,9 +17,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func export(a *cli.App) *cobra.Command {
@@ -40,7 +40,7 @@ func export(a *cli.App) *cobra.Command {
 		if err := e.writeFile(manifest.Parts, raw); err != nil {
 			return err
 		}
-		if err := s.Print(ui.View{Object: e, Text: fmt.Sprintf("wrote %s (CAs: %d, clusters: %d, certificates: %d)\n",
+		if err := s.Print(term.View{Object: e, Text: fmt.Sprintf("wrote %s (CAs: %d, clusters: %d, certificates: %d)\n",
 			e.File, e.Counts["authorities"], e.Counts["clusters"], e.Counts["certificates"])}); err != nil || len(e.Missing) == 0 {
 			return err
 		}

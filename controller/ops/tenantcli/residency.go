@@ -9,9 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func residency(a *cli.App) *cobra.Command {
@@ -64,7 +64,9 @@ func changeRegions(s *cli.Session, r op.Request[api.Residency]) error {
 }
 
 func residencyView(withCatalog bool) cli.Viewer[api.Residency] {
-	return func(_ *cli.Session, v api.Residency) ui.View { return ui.View{Text: describeResidency(v, withCatalog)} }
+	return func(_ *cli.Session, v api.Residency) term.View {
+		return term.View{Text: describeResidency(v, withCatalog)}
+	}
 }
 
 func describeResidency(v api.Residency, withCatalog bool) string {

@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns csm tenant.
@@ -41,8 +41,8 @@ func run(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) erro
 	})
 }
 
-func table(tenants ...api.Tenant) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "TENANT"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CLUSTERS", Right: true},
+func table(tenants ...api.Tenant) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "TENANT"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CLUSTERS", Right: true},
 		{Name: "NODES", Right: true}, {Name: "CAS", Right: true}, {Name: "DISPLAY NAME"}}}
 	for _, v := range tenants {
 		var clusters, nodes, authorities string
@@ -57,7 +57,7 @@ func table(tenants ...api.Tenant) *ui.Table {
 	return t
 }
 
-func tenantView(s *cli.Session, v api.Tenant) ui.View {
+func tenantView(s *cli.Session, v api.Tenant) term.View {
 	notes := []string{s.Notes(v.Frozen, nil), quotaNote(v)}
 	if len(v.Regions) > 0 {
 		notes = append(notes, "bound to "+strings.Join(v.Regions, ", "))
@@ -66,7 +66,7 @@ func tenantView(s *cli.Session, v api.Tenant) ui.View {
 		notes = append(notes, fmt.Sprintf("suspended since %s by %s: %s", s.At(x.Since), resource.ActorName(x.Actor), x.Reason))
 	}
 	note := strings.Join(strings.FieldsFunc(strings.Join(notes, "\n"), func(r rune) bool { return r == '\n' }), "\n")
-	return ui.View{Table: table(v), Note: note}
+	return term.View{Table: table(v), Note: note}
 }
 
 func create(a *cli.App) *cobra.Command {
@@ -88,8 +88,8 @@ func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the tenants in which you have a role", Args: cobra.NoArgs,
 		Example: "  csm tenant list\n  csm tenant list -o name"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return cli.PrintItems(s, op.ListTenants(), 0, func(_ *cli.Session, all []api.Tenant) ui.View {
-			return ui.View{Table: table(all...)}
+		return cli.PrintItems(s, op.ListTenants(), 0, func(_ *cli.Session, all []api.Tenant) term.View {
+			return term.View{Table: table(all...)}
 		})
 	})
 }
@@ -125,7 +125,7 @@ func remove(a *cli.App) *cobra.Command {
 		if _, _, err := cli.SendConfirmed(s, op.DeleteTenant(name, why)); err != nil || s.DryRun {
 			return err
 		}
-		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "deleted"}, Text: cli.Short(name) + " is deleted\n"})
+		return s.Print(term.View{Object: map[string]string{"name": name, "state": "deleted"}, Text: cli.Short(name) + " is deleted\n"})
 	}, &cobra.Command{
 		Short: "Delete a tenant and destroy its keys, for good",
 		Long: "The tenant must be suspended and have no clusters. Its CAs are retired, and its templates and policies are deleted.\n" +

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/supported"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // The phases of a plan: Ready, and the phases that consensus reports.
@@ -257,7 +257,7 @@ func findings(f Facts) []UpgradeFinding {
 	if f.Backup.IsZero() {
 		add("csm backup create --wait   # after backups are set up", "there is no verified backup")
 	} else if f.Phase != Waiting && f.Phase != Finalizing && f.Phase != Rolling && f.Now.Sub(f.Backup) >= freshBackup {
-		add("csm backup create --wait", "the last verified backup was made %s", cli.Ago(f.Now, f.Backup))
+		add("csm backup create --wait", "the last verified backup was made %s", term.Ago(f.Now, f.Backup))
 	}
 	return out
 }

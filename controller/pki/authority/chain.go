@@ -8,10 +8,10 @@ import (
 	"golang.org/x/crypto/cryptobyte"
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
 
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // minInstalled is the minimum remaining validity of a chain that is installed.
@@ -104,7 +104,7 @@ func checkCAFields(c *x509.Certificate, root bool, now time.Time, minLeft time.D
 	}
 	if now.Before(c.NotBefore) {
 		return errBadChain("expired-chain", "%s is not yet valid: it begins at %s, in %s", name, c.NotBefore.UTC().Format(time.RFC3339),
-			cli.Span(c.NotBefore.Sub(now))).
+			term.Span(c.NotBefore.Sub(now))).
 			Do("run the command again then; if that time is wrong, check the clock of the CA that signed it")
 	}
 	if c.NotAfter.Sub(now) < minLeft {

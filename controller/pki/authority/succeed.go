@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -95,7 +95,7 @@ func (s *Authorities) Upkeep(ctx context.Context) error {
 		return err
 	})
 	for k := range all {
-		if !duty.Covers(ctx, all[k].Name) {
+		if !tenantscope.Covers(ctx, all[k].Name) {
 			continue
 		}
 		u := all[k].planUpkeep(s.clock.Now())

@@ -3,8 +3,8 @@ package revocation
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // DefaultMaxStateAge is how long a controller that is cut off from the quorum still signs lists and OCSP responses.
@@ -36,7 +36,7 @@ func (s *Publisher) maySignStatus() error {
 	if age := s.replica.StateAge(); age > s.options.MaxStateAge {
 		return fault.New(fault.Unavailable, "state-too-old",
 			"the state of this controller is %s old and may lack revocations; pki_max_state_age allows %s",
-			cli.Span(age), cli.Span(s.options.MaxStateAge)).
+			term.Span(age), term.Span(s.options.MaxStateAge)).
 			Do("ask another controller, and reconnect this one to the quorum: `csm system controllers`")
 	}
 	return s.clockDoubt()

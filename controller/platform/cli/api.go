@@ -10,8 +10,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func (a *App) apiCommand() *cobra.Command {
@@ -49,7 +49,7 @@ func (a *App) apiCommand() *cobra.Command {
 			return err
 		}
 		if json.Valid(ans.Body) && s.Format() != "jsonl" {
-			return s.Print(ui.View{Object: ans.Body, Text: indented(ans.Body)})
+			return s.Print(term.View{Object: ans.Body, Text: indented(ans.Body)})
 		}
 		_, err = s.Out.Write(ans.Body)
 		return err
@@ -84,6 +84,6 @@ func (a *App) getCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.PrintRaw(raw, ui.View{Text: indented(raw)})
+		return s.PrintRaw(raw, term.View{Text: indented(raw)})
 	})
 }

@@ -14,8 +14,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // bearer supplies the token of the Authorization header: an API key, or the access token of a stored session.
@@ -162,7 +162,7 @@ func (s *Session) HasSession() bool { return s.Client.bearer != nil && s.Client.
 // OpenAnonymous is like Open, but its requests carry no credentials. It uses the fallback servers if no flag,
 // variable or context names any.
 func (a *App) OpenAnonymous(cmd *cobra.Command, fallback ...string) (*Session, error) {
-	c, err := a.Resolve(ui.Of(cmd).Env)
+	c, err := a.Resolve(term.Of(cmd).Env)
 	if err != nil {
 		return nil, err
 	}

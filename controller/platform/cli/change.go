@@ -11,8 +11,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/slow"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func (s *Session) confirmCall(q call) error {
@@ -121,7 +121,7 @@ func (s *Session) do(q call) (*answer, error) {
 
 // doSlow waits as long as the controller may work, unless the user has set --timeout.
 func (s *Session) doSlow(q call) (*answer, error) {
-	limit := slow.Limit + ui.DefaultTimeout
+	limit := slow.Limit + term.DefaultTimeout
 	if s.Cmd.Flags().Changed("timeout") {
 		limit = s.Global.Timeout
 	}

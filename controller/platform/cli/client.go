@@ -19,8 +19,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/staleness"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // maxAnswer limits the size of a response, in bytes.
@@ -34,7 +34,7 @@ type client struct {
 	login   *login
 	// bearer is nil if requests carry a client certificate, or no credentials.
 	bearer *bearer
-	g      *ui.Global
+	g      *term.Global
 	Reason string
 	// OmitsAge turns off the warning of old answers, for a command that says so in its result.
 	OmitsAge bool
@@ -88,7 +88,7 @@ func (c *client) order() []int {
 	return out
 }
 
-func newClient(c Context, g *ui.Global) (*client, error) {
+func newClient(c Context, g *term.Global) (*client, error) {
 	if len(c.Servers) == 0 {
 		return nil, fault.New(fault.Invalid, "no-server", "no controller is named").Do("%s", loginAdvice(controllerConfig))
 	}
@@ -200,7 +200,7 @@ func (c *client) ask(ctx context.Context, server *url.URL, q call, payload []byt
 		return nil, fault.Wrap(err, fault.Invalid, "bad-path", "%s %s", q.Method, q.Path)
 	}
 	req.Header = q.Header.Clone()
-	req.Header.Set("User-Agent", "csm/"+ui.Version)
+	req.Header.Set("User-Agent", "csm/"+term.Version)
 	if c.Reason != "" {
 		req.Header.Set("CSM-Reason", spaceForControls(c.Reason))
 	}
@@ -234,7 +234,7 @@ func (c *client) ask(ctx context.Context, server *url.URL, q call, payload []byt
 	}
 	for _, warning := range resp.Header.Values(plan.WarningHeader) {
 		if _, shown := c.warned.LoadOrStore(warning, true); !shown {
-			c.g.Say("warning: %s", ui.OneLine(warning))
+			c.g.Say("warning: %s", term.OneLine(warning))
 		}
 	}
 	if resp.StatusCode >= 300 {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // addServer adds a server that answers with refusal, or with success if that is nil. It sends each Idempotency-Key to keys.
@@ -48,7 +48,7 @@ func TestTheNextControllerShowsAChangeThatTheFirstCannot(t *testing.T) {
 		{"a request without a key is not repeated", http.MethodPut, nil, "behind", 1},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c, keys := &client{g: &ui.Global{}, http: &http.Client{}}, make(chan string, 2)
+			c, keys := &client{g: &term.Global{}, http: &http.Client{}}, make(chan string, 2)
 			addServer(t, c, behind, keys)
 			addServer(t, c, tc.second, keys)
 

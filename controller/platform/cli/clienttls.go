@@ -2,7 +2,7 @@ package cli
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // HasTLSWithoutCertificates reports whether all nodes are known to require TLS from their clients, and none a certificate.
@@ -17,5 +17,5 @@ func HasTLSWithoutCertificates(s *Session, cluster string) bool {
 	for _, p := range known.Protections {
 		states[p.Name] = p.State
 	}
-	return states[tlschange.ClientTLS] == "on" && states[tlschange.ClientCertificates] == "off"
+	return states[nodeconfig.ClientTLS] == "on" && states[nodeconfig.ClientCertificates] == "off"
 }

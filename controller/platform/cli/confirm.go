@@ -9,8 +9,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Change is what a command is about to do.
@@ -38,7 +38,7 @@ func (s *Session) showPlans() {
 	for _, c := range s.intended {
 		s.Say("plan %s: %s %s", c.hash(), c.Verb, c.Name)
 		for _, e := range c.Effects {
-			s.Say("  - %s", ui.OneLine(e))
+			s.Say("  - %s", term.OneLine(e))
 		}
 		if c.Grave || s.Target.Protected {
 			s.Say("to do it: the same command with --plan %s instead of --dry-run", c.hash())
@@ -72,7 +72,7 @@ func (s *Session) confirm(c Change) error {
 	if !c.Grave && !s.Target.Protected && s.Yes {
 		return nil
 	}
-	if f, ok := s.In.(*os.File); !ok || !ui.Terminal(f) || !ui.Terminal(s.Err) {
+	if f, ok := s.In.(*os.File); !ok || !term.Terminal(f) || !term.Terminal(s.Err) {
 		if c.Grave || s.Target.Protected {
 			return fault.New(fault.Refused, "plan-needed", "%s %s needs the hash of its plan", c.Verb, c.Name).
 				Do("run it with --dry-run, then with --plan HASH")
@@ -88,7 +88,7 @@ func (s *Session) askBack(c Change) error {
 	}
 	fmt.Fprintln(s.Err, s.Readable(c.Verb+" "+c.Name))
 	for _, e := range c.Effects {
-		fmt.Fprintf(s.Err, "  - %s\n", ui.OneLine(s.Readable(e)))
+		fmt.Fprintf(s.Err, "  - %s\n", term.OneLine(s.Readable(e)))
 	}
 	fmt.Fprint(s.Err, s.Fitted(ImpactLines(c.Impact)))
 
@@ -130,7 +130,7 @@ func (s *Session) readLine() (string, error) {
 		return line, nil
 	case <-s.Cmd.Context().Done():
 		fmt.Fprintln(s.Err, "\ninterrupted; nothing was changed")
-		return "", ui.Exit(ui.ExitInterrupted)
+		return "", term.Exit(term.ExitInterrupted)
 	}
 }
 

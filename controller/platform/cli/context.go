@@ -9,11 +9,11 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Context holds the controllers' addresses and the user's credentials.
@@ -104,7 +104,7 @@ func (a *App) Resolve(env func(string) string) (Context, error) {
 }
 
 func (a *App) contextNames(cmd *cobra.Command) []string {
-	all, err := loadContexts(configPath(ui.Of(cmd).Env))
+	all, err := loadContexts(configPath(term.Of(cmd).Env))
 	if err != nil {
 		return nil
 	}
@@ -119,14 +119,14 @@ func (a *App) contextCommand() *cobra.Command {
 	list := &cobra.Command{Use: "list", Short: "List contexts", Args: cobra.NoArgs,
 		Example: "  csm context list\n  csm context list -o name",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			g := ui.Of(cmd)
+			g := term.Of(cmd)
 			all, err := loadContexts(configPath(g.Env))
 			if err != nil {
 				return err
 			}
-			t := &ui.Table{Columns: []ui.Column{{Name: "CURRENT"}, {Name: "NAME"}, {Name: "SERVERS"}, {Name: "TENANT"},
+			t := &term.Table{Columns: []term.Column{{Name: "CURRENT"}, {Name: "NAME"}, {Name: "SERVERS"}, {Name: "TENANT"},
 				{Name: "CLUSTER"}, {Name: "CA PIN", Wide: true}, {Name: "CERT", Wide: true}, {Name: "CA FILE", Wide: true}}}
-			v := ui.View{Object: append([]Context{}, all.Contexts...), Items: []any{}, Table: t}
+			v := term.View{Object: append([]Context{}, all.Contexts...), Items: []any{}, Table: t}
 			for _, c := range all.Contexts {
 				mark := ""
 				if c.Name == all.Current {
@@ -142,7 +142,7 @@ func (a *App) contextCommand() *cobra.Command {
 	use := &cobra.Command{Use: "use NAME", Short: "Set the default context", Args: cobra.ExactArgs(1), Example: "  csm context use prod",
 		ValidArgsFunction: a.CompleteWith(a.contextNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			g := ui.Of(cmd)
+			g := term.Of(cmd)
 			path := configPath(g.Env)
 			all, err := loadContexts(path)
 			if err != nil {
@@ -168,7 +168,7 @@ func (a *App) contextSet() *cobra.Command {
 			"  csm context set prod --cluster prod-eu\n  csm context set prod --cluster ''"}
 	c.Flags().BoolVar(&protected, "protected", false, "require the resource's name or a plan's hash for every change")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		g := ui.Of(cmd)
+		g := term.Of(cmd)
 		if err := resource.CheckID("context", args[0]); err != nil {
 			return err
 		}

@@ -6,12 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Connect opens a session for a program other than csm. It reads neither the contexts nor csm's flags.
 func Connect(cmd *cobra.Command, c Context) (*Session, error) {
-	g := ui.Of(cmd)
+	g := term.Of(cmd)
 	client, err := newClient(c, g)
 	if err != nil {
 		return nil, err

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // event is one event of a watch.
@@ -142,16 +142,16 @@ func (s *Session) follow(collection string) error {
 // printEvent prints one event in the chosen format.
 func (s *Session) printEvent(e event) error {
 	if s.Machine() {
-		return ui.WriteLine(s.Out, e.raw)
+		return term.WriteLine(s.Out, e.raw)
 	}
 	var o struct{ Name, State, Why string }
 	_ = json.Unmarshal(e.Object, &o)
 	if s.Format() == "name" {
-		_, err := fmt.Fprintln(s.Out, ui.OneLine(o.Name))
+		_, err := fmt.Fprintln(s.Out, term.OneLine(o.Name))
 		return err
 	}
 	_, err := fmt.Fprintf(s.Out, "%s  %-8s  %s  %s\n", s.Now().Format(time.TimeOnly), strings.ToLower(e.Type),
-		ui.OneLine(o.Name), ui.OneLine(strings.TrimSpace(o.State+"  "+o.Why)))
+		term.OneLine(o.Name), term.OneLine(strings.TrimSpace(o.State+"  "+o.Why)))
 	return err
 }
 

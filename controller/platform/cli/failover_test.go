@@ -14,15 +14,15 @@ import (
 	"testing"
 	"time"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/test/harness/deadhost"
 )
 
 // quickClient returns a client with short probes, and its stderr.
 func quickClient(addresses ...string) (*client, *bytes.Buffer) {
 	stderr := &bytes.Buffer{}
-	g := &ui.Global{Err: stderr, Now: time.Now, Env: func(string) string { return "" }}
+	g := &term.Global{Err: stderr, Now: time.Now, Env: func(string) string { return "" }}
 	c := &client{g: g, http: &http.Client{}, login: &login{}, probeEvery: 10 * time.Millisecond, probeWithin: time.Second}
 	for _, address := range addresses {
 		c.Servers = append(c.Servers, &url.URL{Scheme: "http", Host: address})
@@ -64,7 +64,7 @@ func hang(_ http.ResponseWriter, r *http.Request) {
 
 // outcome is the body of the answer, or the reason of the error.
 func outcome(t *testing.T, c *client, method string) string {
-	ctx, cancel := context.WithTimeout(t.Context(), ui.DefaultTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), term.DefaultTimeout)
 	defer cancel()
 
 	a, err := c.send(ctx, call{Method: method, Path: "/v1/system/users"})
@@ -111,7 +111,7 @@ func TestAnUnknownOutcomeIsRepeatedOnlyIfThatIsSafeAndIsNeverHidden(t *testing.T
 		{"Vault may have acted", http.MethodPost, fault.New(fault.Unknown, "vault-failing", ""), nil, "vault-failing", 1},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c, keys := &client{g: &ui.Global{}, http: &http.Client{}}, make(chan string, 2)
+			c, keys := &client{g: &term.Global{}, http: &http.Client{}}, make(chan string, 2)
 			addServer(t, c, tc.first, keys)
 			addServer(t, c, tc.second, keys)
 
@@ -238,7 +238,7 @@ func TestAWatchGoesOnAtTheNextController(t *testing.T) {
 				fmt.Fprintf(w, "data: {\"type\":\"ADDED\",\"object\":%s}\n\n", Pick(r.URL.Query().Get("since"), "0"))
 			})
 			c, _ := quickClient(first, second)
-			ctx, cancel := context.WithTimeout(t.Context(), ui.DefaultTimeout)
+			ctx, cancel := context.WithTimeout(t.Context(), term.DefaultTimeout)
 			defer cancel()
 
 			var since string

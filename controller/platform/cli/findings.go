@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // cause holds findings of one kind on the nodes of one cluster, or a single other finding.
@@ -72,10 +72,10 @@ func CauseParagraphs(findings []api.DoctorFinding) (out []string) {
 
 func (c *cause) paragraph() string {
 	first := c.findings[0]
-	text := fmt.Sprintf("%-8s %s\n", first.Severity, ui.OneLine(c.sentence()))
+	text := fmt.Sprintf("%-8s %s\n", first.Severity, term.OneLine(c.sentence()))
 	add := func(label, value string) {
 		if value != "" {
-			text += fmt.Sprintf("         %s: %s\n", label, ui.OneLine(value))
+			text += fmt.Sprintf("         %s: %s\n", label, term.OneLine(value))
 		}
 	}
 

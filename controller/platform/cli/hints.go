@@ -5,9 +5,9 @@ import (
 	"regexp"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // suggestedCommand matches a command about a cluster, up to its closing backquote or the end of its line.
@@ -26,7 +26,7 @@ func (s *Session) withTenant(text string) string {
 }
 
 // Print is like Global.Print, and keeps suggested commands in the user's tenant.
-func (s *Session) Print(v ui.View) error {
+func (s *Session) Print(v term.View) error {
 	v.Note = s.withTenant(v.Note)
 	if v.Prose {
 		v.Text = s.withTenant(v.Text)

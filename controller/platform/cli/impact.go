@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // ImpactLines opens a plan. It is empty if the plan has no impact.
@@ -13,7 +13,7 @@ func ImpactLines(i *api.PlanImpact) string {
 	if i == nil {
 		return ""
 	}
-	return fmt.Sprintf("  restarts: %s\n  time:     %s\n  outage:   %s\n  clients:  %s\n", i.Restarts, i.Time, ui.OneLine(i.Outage), i.Clients)
+	return fmt.Sprintf("  restarts: %s\n  time:     %s\n  outage:   %s\n  clients:  %s\n", i.Restarts, i.Time, term.OneLine(i.Outage), i.Clients)
 }
 
 // screenLines is the height of the smallest terminal that people use.
@@ -24,7 +24,7 @@ func (s *Session) RepeatImpact(plan string, i *api.PlanImpact) {
 	if i == nil || s.Machine() {
 		return
 	}
-	if !ui.Terminal(s.Out) || strings.Count(s.Fitted(plan), "\n") < screenLines {
+	if !term.Terminal(s.Out) || strings.Count(s.Fitted(plan), "\n") < screenLines {
 		return
 	}
 	fmt.Fprint(s.Err, "\nIn short:\n"+s.Fitted(ImpactLines(i)))

@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // A followed resource is read again after each event. It is also polled, because gates depend on the time and on agent
@@ -82,7 +82,7 @@ func (s *Session) Show(f Followed) error {
 type presenter struct {
 	*Session
 	Followed
-	screen *ui.Screen
+	screen *term.Screen
 	// asked is the controller that answers, and notice the latest message about that. lost is the time since which no
 	// controller has answered.
 	asked, notice string
@@ -128,11 +128,11 @@ func (p *presenter) present() error {
 			return nil
 		}
 		p.told = facts
-		return ui.WriteLine(p.Out, p.Raw())
+		return term.WriteLine(p.Out, p.Raw())
 	case "yaml", "name":
 		return nil
 	}
-	p.screen.Show(func(width, height int) []ui.Line { return ringview.Lines(v, now, width, height) }, func() []string {
+	p.screen.Show(func(width, height int) []term.Line { return ringview.Lines(v, now, width, height) }, func() []string {
 		return ringview.Facts(v)
 	})
 	return nil
@@ -141,7 +141,7 @@ func (p *presenter) present() error {
 // Ended prints the final result in the output formats that show no progress.
 func (s *Session) Ended(raw json.RawMessage, name, text string) error {
 	if f := s.Format(); f == "yaml" || f == "name" || s.Quiet && !s.Machine() {
-		return s.Print(ui.View{Object: raw, Text: text, Name: func(any) string { return name }})
+		return s.Print(term.View{Object: raw, Text: text, Name: func(any) string { return name }})
 	}
 	return nil
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // FreezeText describes a freeze in one line: scope, actor, start, end and reason.
@@ -22,10 +22,10 @@ func (s *Session) FreezeText(f api.Freeze) string {
 func (s *Session) Notes(f *api.Freeze, conditions []api.Condition) string {
 	var lines []string
 	if f != nil {
-		lines = append(lines, "frozen: "+ui.OneLine(s.FreezeText(*f)))
+		lines = append(lines, "frozen: "+term.OneLine(s.FreezeText(*f)))
 	}
 	for _, c := range conditions {
-		lines = append(lines, fmt.Sprintf("%s: %s\n  do:  %s", c.Severity, ui.OneLine(c.Message), ui.OneLine(c.Remedy)))
+		lines = append(lines, fmt.Sprintf("%s: %s\n  do:  %s", c.Severity, term.OneLine(c.Message), term.OneLine(c.Remedy)))
 	}
 	return strings.Join(lines, "\n")
 }

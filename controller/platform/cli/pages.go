@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const maxPage = 1000
@@ -49,7 +49,7 @@ func pages[T any](s *Session, list op.Request[op.Page[T]], limit int, take func(
 // WarnUnreachable says that an answer lacks data of a tenant, given by its full name.
 func (s *Session) WarnUnreachable(tenant string) {
 	s.Global.Say("warning: this result is incomplete: some data of tenant %[1]s is readable only in its regions; ask again with --tenant %[1]s",
-		ui.OneLine(resource.Last(tenant)))
+		term.OneLine(resource.Last(tenant)))
 }
 
 // List reads up to limit items of a list (all if 0). raws holds them for jsonl output, and doc the list as one document.
@@ -94,7 +94,7 @@ func (s *Session) Streams() bool { return s.Format() == "jsonl" || s.Format() ==
 func Stream[T any](s *Session, r op.Request[op.Page[T]], limit int) error {
 	return pages(s, r, limit, func(p rawPage) error {
 		for _, raw := range p.Items {
-			if err := s.Print(ui.View{Items: []any{raw}}); err != nil {
+			if err := s.Print(term.View{Items: []any{raw}}); err != nil {
 				return err
 			}
 		}

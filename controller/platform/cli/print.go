@@ -4,15 +4,15 @@ import (
 	"encoding/json"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // A Viewer gives the human-readable form of a result. It leaves Object unset: -o json prints the response unchanged.
-type Viewer[R any] = func(*Session, R) ui.View
+type Viewer[R any] = func(*Session, R) term.View
 
 // One adapts the view of a list to a single item.
 func One[T any](view Viewer[[]T]) Viewer[T] {
-	return func(s *Session, item T) ui.View { return view(s, []T{item}) }
+	return func(s *Session, item T) term.View { return view(s, []T{item}) }
 }
 
 // PrintGet is Get, and prints the result.
@@ -68,13 +68,13 @@ func SayConfirmed[R any](s *Session, r op.Request[R], format string, args ...any
 }
 
 // PrintList reads a whole list and prints it as a table, with one row for each item.
-func PrintList[T any](s *Session, r op.Request[op.Page[T]], columns []ui.Column, row func(T) []string) error {
-	return PrintItems(s, r, 0, func(_ *Session, items []T) ui.View {
-		t := &ui.Table{Columns: columns}
+func PrintList[T any](s *Session, r op.Request[op.Page[T]], columns []term.Column, row func(T) []string) error {
+	return PrintItems(s, r, 0, func(_ *Session, items []T) term.View {
+		t := &term.Table{Columns: columns}
 		for _, item := range items {
 			t.Add(row(item)...)
 		}
-		return ui.View{Table: t}
+		return term.View{Table: t}
 	})
 }
 
@@ -90,7 +90,7 @@ func PrintItems[T any](s *Session, r op.Request[op.Page[T]], limit int, view Vie
 }
 
 // PrintRaw prints a response: raw in the formats for programs, and v in those for people.
-func (s *Session) PrintRaw(raw json.RawMessage, v ui.View) error {
+func (s *Session) PrintRaw(raw json.RawMessage, v term.View) error {
 	v.Object = raw
 	return s.Print(v)
 }

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
@@ -35,7 +35,7 @@ type App struct {
 // Root returns the csm command with the given top-level commands.
 func Root(nouns ...func(*App) *cobra.Command) *cobra.Command {
 	a := &App{}
-	root := ui.Root("csm", "Manage certificates and keys of Apache Cassandra",
+	root := term.Root("csm", "Manage certificates and keys of Apache Cassandra",
 		"A context names the controllers and your credentials. Contexts are in ~/.config/csm/config.yaml; see `csm context`.", "")
 	f := root.PersistentFlags()
 	f.StringVar(&a.context, "context", "", "context to use (CSM_CONTEXT)")
@@ -89,7 +89,7 @@ func configPath(env func(string) string) string {
 // Session is one command's connection to the controllers.
 type Session struct {
 	*App
-	*ui.Global
+	*term.Global
 	Cmd    *cobra.Command
 	Client *client
 	Target Context
@@ -104,7 +104,7 @@ type Session struct {
 
 // Open reads the context and prepares the client.
 func (a *App) Open(cmd *cobra.Command) (*Session, error) {
-	g := ui.Of(cmd)
+	g := term.Of(cmd)
 	c, err := a.Resolve(g.Env)
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (a *App) Open(cmd *cobra.Command) (*Session, error) {
 }
 
 func (a *App) open(cmd *cobra.Command, c Context, b *bearer) (*Session, error) {
-	g := ui.Of(cmd)
+	g := term.Of(cmd)
 	cl, err := newClient(c, g)
 	if err != nil {
 		return nil, err

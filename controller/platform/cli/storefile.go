@@ -11,13 +11,13 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
+	xterm "golang.org/x/term"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // StoreFile is a file of certificates, and perhaps their key, as the flags of a command describe it.
@@ -61,7 +61,7 @@ func (f *StoreFile) Prepare(s *Session, withKey bool) (err error) {
 			Do("name the file of the private key with --key-file, or choose pkcs7, truststore or truststore-jks for certificates alone")
 	case f.Out == "" && withKey:
 		return fault.New(fault.Invalid, "no-out", "a private key is written to a file only").Do("add --out FILE")
-	case f.Out == "" && !f.format.Text() && ui.Terminal(s.Out):
+	case f.Out == "" && !f.format.Text() && term.Terminal(s.Out):
 		return fault.New(fault.Invalid, "no-out", "a file of format %s cannot be shown on a terminal", f.format).Do("add --out FILE")
 	case !f.format.HasPassword() && f.PasswordFile != "":
 		return fault.New(fault.Invalid, "no-password", "a file of format %s has no password", f.format).
@@ -136,14 +136,14 @@ func (s *Session) NewPassword(file string) ([]byte, error) {
 		return b, err
 	}
 	in, ok := s.In.(*os.File)
-	if !ok || !ui.Terminal(in) || !ui.Terminal(s.Err) {
+	if !ok || !term.Terminal(in) || !term.Terminal(s.Err) {
 		return nil, fault.New(fault.Invalid, "no-password", "a keystore or truststore needs a password").
 			Do("name a file that holds it with --password-file")
 	}
 	ask := func(what string) ([]byte, error) {
 		fmt.Fprint(s.Err, what)
 		defer fmt.Fprintln(s.Err)
-		return term.ReadPassword(int(in.Fd()))
+		return xterm.ReadPassword(int(in.Fd()))
 	}
 	first, err := ask("password of the new file: ")
 	if err != nil {

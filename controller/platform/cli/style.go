@@ -5,23 +5,23 @@ import (
 	"strings"
 	"time"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // StateStyle colours a state by how good it is.
-func StateStyle(s string) ui.Style {
+func StateStyle(s string) term.Style {
 	switch strings.TrimSuffix(s, "*") {
 	case "active", "proven", "healthy", "leader", "voter", "yes", "accepted", "open", "manage", "issuing":
-		return ui.Good
+		return term.Good
 	case "revoked", "expired", "locked", "disabled", "failed", "contested", "no-quorum", "no", "refused", "wrong-leaf",
 		"down", "unreachable", "stopped":
-		return ui.Bad
+		return term.Bad
 	case "suspended", "rolled-back", "degraded", "frozen", "foreign", "installed-unproven", "unknown", "pending", "moving",
 		"approved", "unsealed", "sealed", "observe", "stage", "writing", "read-only", "starting":
-		return ui.Warn
+		return term.Warn
 	}
-	return ui.Plain
+	return term.Plain
 }
 
 // YesNo returns "yes" or "no".
@@ -41,18 +41,18 @@ func Finger(sha string) string {
 }
 
 // Expiry colours an expiry cell by the time that is left.
-func Expiry(cell string) ui.Style {
+func Expiry(cell string) term.Style {
 	switch {
 	case strings.HasSuffix(cell, " ago"):
-		return ui.Bad
+		return term.Bad
 	case strings.HasPrefix(cell, "in ") && !strings.HasSuffix(cell, "d"):
-		return ui.Warn
+		return term.Warn
 	}
-	return ui.Plain
+	return term.Plain
 }
 
 // Ago formats t relative to now.
-func (s *Session) Ago(t time.Time) string { return ui.Ago(s.Now(), t) }
+func (s *Session) Ago(t time.Time) string { return term.Ago(s.Now(), t) }
 
 // At formats t as a timestamp, followed by its distance from now.
 func (s *Session) At(t time.Time) string {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func (a *App) whoamiCommand() *cobra.Command {
@@ -20,8 +20,8 @@ func (a *App) whoamiCommand() *cobra.Command {
 	})
 }
 
-func callerView(s *Session, v api.WhoAmI) ui.View {
-	var p ui.Pairs
+func callerView(s *Session, v api.WhoAmI) term.View {
+	var p term.Pairs
 	p.Add("name", "%s", v.Name)
 	p.Add("subject", "%s", v.Subject)
 	p.Add("role", "%s", rolesText(v))
@@ -34,7 +34,7 @@ func callerView(s *Session, v api.WhoAmI) ui.View {
 		p.Add("certificate ends", "%s", s.At(v.CertificateNotAfter))
 	}
 	p.Add("context", "%s", s.Target.Name)
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func rolesText(c api.WhoAmI) string {

@@ -28,7 +28,7 @@ type Loop struct {
 	// Leader restricts a loop with Every or Rest to the leader. A run is cancelled when leadership is lost.
 	Leader bool
 	// ByTenant is for a leader's loop that needs the keys of tenants. The part of a tenant that is bound to regions then
-	// runs on a controller there. Run must skip what duty.Covers denies.
+	// runs on a controller there. Run must skip what tenantscope.Covers denies.
 	ByTenant bool
 	// Every is the longest pause between two runs, Rest the shortest. A loop with neither runs once, until its context
 	// ends, and its error stops the controller. After a panic it starts again.

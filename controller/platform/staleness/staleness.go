@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const (
@@ -48,5 +48,5 @@ func Describe(controller string, age time.Duration) string {
 	if age == Unknown {
 		return "the state of " + controller + " has an unknown age, because no leader has confirmed it since its start"
 	}
-	return "the state of " + controller + " is " + cli.Span(age) + " old"
+	return "the state of " + controller + " is " + term.Span(age) + " old"
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Keys of the Secret and the ConfigMap.
@@ -63,7 +63,7 @@ func Command(load func(*cobra.Command) (settings.Config, error)) *cobra.Command 
 		if b.cfg, err = load(cmd); err != nil {
 			return err
 		}
-		if b.log, err = b.cfg.Log.Logger(cli.Of(cmd).Err); err != nil {
+		if b.log, err = b.cfg.Log.Logger(term.Of(cmd).Err); err != nil {
 			return err
 		}
 		if err := makeBackupFolder(b.cfg); err != nil {

@@ -23,10 +23,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/firstrun"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const (
@@ -52,7 +52,7 @@ func Command() *cobra.Command {
 			if cmd.Flags().Changed("config") {
 				return fault.New(fault.Invalid, "usage", "dev writes its own configuration").Do("choose its folder with --dir")
 			}
-			f, err := chooseFolder(dir, ui.Of(cmd).Env)
+			f, err := chooseFolder(dir, term.Of(cmd).Env)
 			if err != nil {
 				return err
 			}
@@ -65,8 +65,8 @@ func Command() *cobra.Command {
 }
 
 func run(cmd *cobra.Command, f folder, port int, allInterfaces bool) error {
-	g := ui.Of(cmd)
-	quiet, err := ui.Log{Level: "error", Format: "text"}.Logger(g.Err)
+	g := term.Of(cmd)
+	quiet, err := term.Log{Level: "error", Format: "text"}.Logger(g.Err)
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func announce(cmd *cobra.Command, f folder, cfg settings.Config) error {
 		t.Adopt += " --context " + name
 		t.Secure += " --context " + name
 	}
-	return s.Print(ui.View{Object: t, Text: t.text(token != ""), Name: func(any) string { return name }})
+	return s.Print(term.View{Object: t, Text: t.text(token != ""), Name: func(any) string { return name }})
 }
 
 // login returns a session once the controller serves consistent reads.

@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/access/residency/sealing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
@@ -45,8 +45,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/effect"
 	"github.com/cassandra-security-manager/csm/controller/server/metrics"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Domain holds the services that one controller runs on top of its state.
@@ -111,7 +111,7 @@ func ConsensusConfig(cfg settings.Config, in datadir.Installation, id *datadir.I
 		Region: cfg.Region, Zone: cfg.Zone, Advertise: cfg.ClusterAddress(), Peers: cfg.JoinPeers,
 		Agents: cfg.AgentsAddress(), Reader: !cfg.Votes,
 		Identity:  consensus.Identity{Certificate: id.Certificate, Roots: id.Roots, TrustDomain: in.TrustDomain(), Key: key},
-		KEKPublic: kek.Public(), Version: cli.Version, Profile: consensus.Profile(cfg.Timers),
+		KEKPublic: kek.Public(), Version: term.Version, Profile: consensus.Profile(cfg.Timers),
 		Fatal: fatal, StallLimit: cfg.DiskStallLimit, Logger: log,
 	}, nil
 }
@@ -164,7 +164,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 	d.Rules = rules.New(store, log, clock, issuance.Bases)
 	d.Fleet = registry.New(store, log, clock, d.anchors)
 	d.Fleet.Revocations(lookup.IsRevoked)
-	d.Fleet.FollowRuns(migration.ReadSteps)
+	d.Fleet.FollowRuns(securing.ReadSteps)
 	d.Issuance = issuance.New(d.Authorities, log, clock, rand.Reader,
 		issuance.Options{HourlyCap: cfg.Limits.CertificatesPerHour,
 			Observe: d.Metrics.ObserveIssue, Turns: d.Turns, Outcome: d.Outages.Note,

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
@@ -121,7 +121,7 @@ func (g guard) effectsOf(ctx context.Context, command proto.Message) ([]effect, 
 
 		// Reaching a ring's data.
 	case *clusterv1.StartMigration:
-		return when(c.Spec.GetGoal() == migration.Secure, plan.ReachData, c.Spec.GetCluster(), "migration:secure"), nil
+		return when(c.Spec.GetGoal() == securing.Secure, plan.ReachData, c.Spec.GetCluster(), "migration:secure"), nil
 	case *clusterv1.TakeOverMigration:
 		return always(plan.ReachData, resource.Parent(c.Migration), "migration:secure"), nil
 	case *clusterv1.BeginBundleVersion:

@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const (
@@ -133,7 +133,7 @@ func (w *waitingRoom) await(wanted int) ([]api.Controller, error) {
 			}
 		case <-time.After(pollPause):
 		case <-ctx.Done():
-			return nil, ui.Exit(ui.ExitInterrupted)
+			return nil, term.Exit(term.ExitInterrupted)
 		case <-expired:
 			return nil, fault.New(fault.Running, "not-approved", "the other controllers have not joined within an hour").
 				Do("run this command again; it prints a new token")
@@ -150,7 +150,7 @@ func (w *waitingRoom) announce(all []api.Controller) {
 
 		switch w.states[c.UID] = state; state {
 		case statePending:
-			w.Say("\n%s asks to join from %s, in region %s.\n%s", name, ui.OneLine(c.Address), c.Region, w.howToApprove(name))
+			w.Say("\n%s asks to join from %s, in region %s.\n%s", name, term.OneLine(c.Address), c.Region, w.howToApprove(name))
 		case stateApproved:
 			w.Say("waiting until %s runs", name)
 		case stateJoined:

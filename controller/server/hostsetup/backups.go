@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // MakeBackupFolder creates the usual folder for backups, as the package would. It leaves any other destination alone: that may be
 // a mount which is missing.
-func MakeBackupFolder(g *cli.Global, path string, cfg settings.Config) {
+func MakeBackupFolder(g *term.Global, path string, cfg settings.Config) {
 	usual := settings.DefaultConfig().Backup.Destinations[0]
 	if path != settings.DefaultPath || !slices.Contains(cfg.Backup.Destinations, usual) {
 		return

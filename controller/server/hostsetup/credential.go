@@ -14,9 +14,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hostkey"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/systemd"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const credentialSeal = "systemd-credential"
@@ -30,7 +30,7 @@ func (s *Service) credentialNames() []string {
 }
 
 // giveCredentials creates the credentials of a new controller, and names them in its unit.
-func (s *Service) giveCredentials(ctx context.Context, g *cli.Global) error {
+func (s *Service) giveCredentials(ctx context.Context, g *term.Global) error {
 	if s.cfg.Seal.Type == credentialSeal {
 		if err := createCredential(ctx, s.cfg.Seal.Name, credentialFile(s.cfg.Seal.Name)); err != nil {
 			return err

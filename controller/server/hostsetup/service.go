@@ -16,12 +16,12 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/host/owner"
 	"github.com/cassandra-security-manager/csm/shared/host/systemd"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Service is the package's unit, as root manages it.
@@ -44,7 +44,7 @@ func FindService(ctx context.Context, path string, cfg settings.Config) *Service
 }
 
 // Run runs init or join as the service's user, and decodes the JSON that it prints.
-func (s *Service) Run(ctx context.Context, g *cli.Global, stdin string, result any, args ...string) error {
+func (s *Service) Run(ctx context.Context, g *term.Global, stdin string, result any, args ...string) error {
 	if err := s.giveCredentials(ctx, g); err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (s *Service) Run(ctx context.Context, g *cli.Global, stdin string, result a
 }
 
 // Repeat runs the present command line as the service's user, with the unit's credentials.
-func (s *Service) Repeat(ctx context.Context, g *cli.Global) error {
+func (s *Service) Repeat(ctx context.Context, g *term.Global) error {
 	return s.run(ctx, "", g.In, g.Out, g.Err, os.Args[1:])
 }
 
@@ -83,7 +83,7 @@ func (s *Service) run(ctx context.Context, dir string, in io.Reader, out, errOut
 
 	err = c.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() > 0 {
-		return cli.Exit(exit.ExitCode()) // it has printed why
+		return term.Exit(exit.ExitCode()) // it has printed why
 	}
 	if err != nil {
 		return fmt.Errorf("run csm-controller as %s: %w", s.unit["User"], err)
@@ -93,7 +93,7 @@ func (s *Service) run(ctx context.Context, dir string, in io.Reader, out, errOut
 
 // relay passes on the lines of the child's stderr, and prints its JSON error in the caller's format.
 type relay struct {
-	g    *cli.Global
+	g    *term.Global
 	line []byte
 }
 
@@ -103,7 +103,7 @@ func (r *relay) Write(data []byte) (int, error) {
 			break
 		}
 
-		var p cli.Problem
+		var p term.Problem
 		if !r.g.Machine() && json.Unmarshal(r.line, &p) == nil && p.Detail != "" {
 			r.g.Fail(&fault.Error{Reason: p.Reason, Message: p.Detail, Remedy: p.Remedy})
 		} else {
@@ -137,7 +137,7 @@ func (s *Service) MoveOut(name, to string) error {
 }
 
 // Start enables and starts the service.
-func (s *Service) Start(ctx context.Context, g *cli.Global) error {
+func (s *Service) Start(ctx context.Context, g *term.Global) error {
 	warnings := &config.Problems{Path: settings.DefaultPath}
 	s.cfg.CheckSandbox(ctx, warnings)
 	for _, w := range warnings.List() {

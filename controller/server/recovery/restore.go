@@ -28,10 +28,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // RestoreOptions names the backup to restore and the keys that open it.
@@ -217,7 +217,7 @@ func (w *restoration) begin(ctx context.Context, r *era.Era, identityKey crypto.
 
 	w.step("giving the keys to " + w.in.Name + " and taking them from the previous controllers")
 	self := &clusterv1.Member{Name: w.in.Name, Id: w.in.NodeID, Address: w.cfg.ClusterAddress(), Region: w.cfg.Region,
-		Zone: w.cfg.Zone, Key: key[:], KekPublic: kekPublic, Version: cli.Version}
+		Zone: w.cfg.Zone, Key: key[:], KekPublic: kekPublic, Version: term.Version}
 	era, err := r.Begin(ctx, []*clusterv1.Member{self}, restored.FromBackup, &from, restorer)
 	if err != nil {
 		return err

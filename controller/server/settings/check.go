@@ -17,9 +17,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hostkey"
 	"github.com/cassandra-security-manager/csm/controller/ops/keyspaceapi"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // listenAddress is a configured address with its key in controller.yaml.
@@ -69,10 +69,10 @@ func hostsOverlap(a, b string) bool {
 }
 
 func (c *Config) checkLog(p *config.Problems) {
-	if _, err := (cli.Log{Level: c.Log.Level}).Logger(io.Discard); err != nil {
+	if _, err := (term.Log{Level: c.Log.Level}).Logger(io.Discard); err != nil {
 		addFault(p, "log.level", err)
 	}
-	if _, err := (cli.Log{Format: c.Log.Format}).Logger(io.Discard); err != nil {
+	if _, err := (term.Log{Format: c.Log.Format}).Logger(io.Discard); err != nil {
 		addFault(p, "log.format", err)
 	}
 }

@@ -27,9 +27,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
 	"github.com/cassandra-security-manager/csm/controller/server/proxies"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Config is controller.yaml. Every key has a safe default but name, region and advertise. The comments of the fields are the
@@ -113,7 +113,7 @@ type Config struct {
 	// OpenTelemetry traces ([monitoring.md](../guides/monitoring.md#tracing)).
 	Tracing otlp.Config `yaml:"tracing"`
 	// The controller's log, on stderr.
-	Log cli.Log `yaml:"log"`
+	Log term.Log `yaml:"log"`
 
 	// IsTrial is set by `csm-controller dev`. No file can set it.
 	IsTrial bool `yaml:"-"`
@@ -167,7 +167,7 @@ func DefaultConfig() Config {
 		Vault:     vault.DefaultConfig(),
 		Login:     login.DefaultConfig(),
 		Tracing:   otlp.DefaultConfig(),
-		Log:       cli.Log{Level: "info", Format: "json"},
+		Log:       term.Log{Level: "info", Format: "json"},
 
 		RequirePlan:    true,
 		DiskStallLimit: consensus.DefaultStallLimit,

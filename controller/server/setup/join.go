@@ -11,11 +11,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/join"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // JoinOptions holds the credentials and progress callbacks for Join.
@@ -64,7 +64,7 @@ func Join(ctx context.Context, cfg settings.Config, opt JoinOptions) (JoinResult
 	opt.Key(res.Fingerprint)
 	admission, err := join.Request(ctx, join.Options{
 		Addresses: cfg.JoinPeers, Pin: opt.Pin, Token: opt.Token, Name: cfg.Name, NodeID: nodeID,
-		Region: cfg.Region, Zone: cfg.Zone, Advertise: cfg.ClusterAddress(), CSR: csr, KEKPublic: kek.Public(), Version: cli.Version,
+		Region: cfg.Region, Zone: cfg.Zone, Advertise: cfg.ClusterAddress(), CSR: csr, KEKPublic: kek.Public(), Version: term.Version,
 		Waiting: opt.Waiting, Trouble: opt.Trouble,
 	})
 	if err != nil {

@@ -167,7 +167,7 @@ type TLSSettings struct {
 	Authorizer string `protobuf:"bytes,195,opt,name=authorizer,proto3" json:"authorizer,omitempty"`
 	// enabled of audit_logging_options.
 	AuditLog bool `protobuf:"varint,196,opt,name=audit_log,json=auditLog,proto3" json:"audit_log,omitempty"`
-	// How far the internode port has moved to the cluster's peer CA: 0 to 3, as tlschange.PeerTrust.
+	// How far the internode port has moved to the cluster's peer CA: 0 to 3, as nodeconfig.PeerTrust.
 	PeerTrust uint32 `protobuf:"varint,220,opt,name=peer_trust,json=peerTrust,proto3" json:"peer_trust,omitempty"`
 	// CSM's lines in cassandra-env.sh.
 	GuardJmx    bool `protobuf:"varint,221,opt,name=guard_jmx,json=guardJmx,proto3" json:"guard_jmx,omitempty"`
@@ -350,7 +350,7 @@ type MigrationTarget struct {
 	Watch bool `protobuf:"varint,7,opt,name=watch,proto3" json:"watch,omitempty"`
 	// The agent may answer a RelayTask, because its node asks for logins and has no TLS yet.
 	Relay bool `protobuf:"varint,8,opt,name=relay,proto3" json:"relay,omitempty"`
-	// Each requested health check includes these attempts on the agent's own node. Package tlschange names them.
+	// Each requested health check includes these attempts on the agent's own node. Package nodeconfig names them.
 	Attempts      []string `protobuf:"bytes,195,rep,name=attempts,proto3" json:"attempts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1552,7 +1552,7 @@ func (x *AccessAttempt) GetDetail() string {
 // ProtectionTarget is what every node of a cluster must keep. The agent saves it, and obeys it without a controller.
 type ProtectionTarget struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Names of package tlschange. An empty list ends all repairs and attempts. The agent ignores names that it does not know.
+	// Names of package nodeconfig. An empty list ends all repairs and attempts. The agent ignores names that it does not know.
 	Required []string `protobuf:"bytes,1,rep,name=required,proto3" json:"required,omitempty"`
 	// The settings of the cluster when the list was declared. A file that lacks a protection takes it from here.
 	Model *TLSSettings `protobuf:"bytes,2,opt,name=model,proto3" json:"model,omitempty"`

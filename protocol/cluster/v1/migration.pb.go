@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/migration.proto
 
-// Commands of package migration: rolling restarts that take a ring to mutual TLS and back.
+// Commands of package securing: rolling restarts that take a ring to mutual TLS and back.
 
 package clusterv1
 

@@ -24,7 +24,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// MigrationResult is the leader's result for each command of package migration. Apply stores its parts in the order of their fields.
+// MigrationResult is the leader's result for each command of package securing. Apply stores its parts in the order of their fields.
 type MigrationResult struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Migration string                 `protobuf:"bytes,1,opt,name=migration,proto3" json:"migration,omitempty"`

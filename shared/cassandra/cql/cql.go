@@ -19,8 +19,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // DriverName is what the agent's own connection is called in system_views.clients.
@@ -114,7 +114,7 @@ func (c *Conn) Close() { c.c.Close() }
 func (c *Conn) login(o Options) error {
 	var b body
 	b.texts([2]string{"CQL_VERSION", "3.0.0"}, [2]string{"DRIVER_NAME", cmp.Or(o.Driver, DriverName)},
-		[2]string{"DRIVER_VERSION", cli.Version})
+		[2]string{"DRIVER_VERSION", term.Version})
 	op, answer, err := c.call(opStartup, b)
 	var e *Error
 	if errors.As(err, &e) && e.Code == codeBadCredentials { // 6.0 checks the certificate at STARTUP (CASSANDRA-18857)

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // FirstHybridRelease is the first Cassandra whose BoringSSL has X25519MLKEM768.
@@ -17,8 +17,8 @@ var FirstHybridRelease = release.Release{Major: 5, Patch: 4}
 
 // JVMOptions are the items of that list, by protection. The one for JMX has no effect: it records that JMX must stay closed.
 var JVMOptions = map[string]string{
-	tlschange.PostQuantum: tlschange.NamedGroups + " -Dcsm.post-quantum=on",
-	tlschange.JMXClosed:   "-Dcsm.jmx=on",
+	nodeconfig.PostQuantum: nodeconfig.NamedGroups + " -Dcsm.post-quantum=on",
+	nodeconfig.JMXClosed:   "-Dcsm.jmx=on",
 }
 
 // ScriptLine returns the line that the operators write for an item.
@@ -26,7 +26,7 @@ func ScriptLine(option string) string { return `JVM_OPTS="$JVM_OPTS ` + option +
 
 // HasJMXOption reports whether the content of cassandra-env.sh has the item for JMX.
 func HasJMXOption(script string) bool {
-	return slices.Contains(strings.Split(script, "\n"), ScriptLine(JVMOptions[tlschange.JMXClosed]))
+	return slices.Contains(strings.Split(script, "\n"), ScriptLine(JVMOptions[nodeconfig.JMXClosed]))
 }
 
 // SecuredPatch is the file with all settings of a secured ring.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // Codes of findings about logins.
@@ -18,7 +18,7 @@ const (
 // DefaultPasswordProof says whether the default password works on a node. A refusal counts for a day.
 func DefaultPasswordProof(i *agentv1.InstanceFacts, now time.Time) (works, known bool) {
 	for _, p := range i.GetMigration().GetProofs().GetProofs() {
-		if p.Name != tlschange.NoDefaultPassword {
+		if p.Name != nodeconfig.NoDefaultPassword {
 			continue
 		}
 		works = p.Result == agentv1.ProtectionResult_PROTECTION_RESULT_LOST
@@ -42,7 +42,7 @@ func (j *judge) logins() {
 			Evidence: "authenticator is AllowAllAuthenticator in " + i.GetConfigPath(),
 			Remedy: "once all clients have a login, set authenticator: PasswordAuthenticator and authorizer: CassandraAuthorizer; " +
 				"or run `csm cluster secure`"})
-	case file.GetAuthorizer() == tlschange.NoPermissions:
+	case file.GetAuthorizer() == nodeconfig.NoPermissions:
 		// An error would change the exit code of `csm-agent inspect` for a node that keeps strangers out.
 		j.add(Concern{Severity: Warning, Code: NoPermissions, Message: "every role may do everything",
 			Evidence: "authorizer is AllowAllAuthorizer in " + i.GetConfigPath(),
@@ -63,7 +63,7 @@ func (j *judge) accessOptions() {
 			Remedy: "set enabled: true in audit_logging_options; or run `csm cluster secure`"})
 	}
 
-	if file.Authenticator != tlschange.NoLogins && file.NetworkAuthorizer == "AllowAllNetworkAuthorizer" {
+	if file.Authenticator != nodeconfig.NoLogins && file.NetworkAuthorizer == "AllowAllNetworkAuthorizer" {
 		j.add(Concern{Severity: Info, Code: "no-network-authorizer", Message: "every role may log in at every data centre",
 			Remedy: "to confine roles, set network_authorizer: CassandraNetworkAuthorizer"})
 	}

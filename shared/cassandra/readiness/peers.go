@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // servesOnlyClients reports whether the internode port uses another store.
 func (n *Node) servesOnlyClients(s *agentv1.StoreFacts) bool {
-	isPeerStore := func(s *agentv1.StoreFacts) bool { return tlschange.PeerTrustOfStore(s.Store) != tlschange.NoPeerCA }
+	isPeerStore := func(s *agentv1.StoreFacts) bool { return nodeconfig.PeerTrustOfStore(s.Store) != nodeconfig.NoPeerCA }
 	return s.Store == "client" || !isPeerStore(s) && slices.ContainsFunc(n.Stores, isPeerStore)
 }
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 var modernProtocols = []string{"TLS 1.2", "TLS 1.3"}
@@ -61,7 +61,7 @@ func (f Facts) addNode(i *agentv1.InstanceFacts, ports map[probe.Service]observe
 
 func (f Facts) addFiles(i *agentv1.InstanceFacts) {
 	if s := i.GetInternode(); s != nil { // an agent that reports the section also reports the authenticator
-		f.addClass("authenticator", cmp.Or(i.Authenticator, tlschange.NoLogins))
+		f.addClass("authenticator", cmp.Or(i.Authenticator, nodeconfig.NoLogins))
 		f.addInternode(s.Mode, s.Optional, s.ClientAuth == "true", s.EndpointVerification)
 	}
 	if s := i.GetClient(); s != nil {
@@ -100,7 +100,7 @@ func (f Facts) addClass(setting, class string) {
 
 	f.Note(setting, class)
 	if setting == "authenticator" {
-		f.Note("login_required", class != tlschange.NoLogins)
+		f.Note("login_required", class != nodeconfig.NoLogins)
 	}
 }
 
@@ -161,12 +161,12 @@ func refusesPlaintextPeers(i *agentv1.InstanceFacts) (refuses bool) {
 
 // factsOfLoss holds what follows if an agent's attempt on a protection gets through.
 var factsOfLoss = map[string]Facts{
-	tlschange.InternodeTLS:          {"internode_optional": true},
-	tlschange.InternodeCertificates: {"internode_client_auth": false},
-	tlschange.ClientTLS:             {"client_optional": true},
-	tlschange.LoginsRequired:        {"login_required": false},
-	tlschange.PermissionsChecked:    {"authorizer": tlschange.NoPermissions},
-	tlschange.JMXClosed:             {"jmx_protected": false},
+	nodeconfig.InternodeTLS:          {"internode_optional": true},
+	nodeconfig.InternodeCertificates: {"internode_client_auth": false},
+	nodeconfig.ClientTLS:             {"client_optional": true},
+	nodeconfig.LoginsRequired:        {"login_required": false},
+	nodeconfig.PermissionsChecked:    {"authorizer": nodeconfig.NoPermissions},
+	nodeconfig.JMXClosed:             {"jmx_protected": false},
 }
 
 func (f Facts) addAttempts(attempts []*agentv1.ProtectionProof) {
@@ -185,12 +185,12 @@ func (f Facts) addAttempts(attempts []*agentv1.ProtectionProof) {
 func acceptsApplications(i *agentv1.InstanceFacts) (accepts, known bool) {
 	m := i.GetMigration()
 	for _, p := range m.GetProofs().GetProofs() {
-		if p.Name == tlschange.NodesOnly && p.Result != agentv1.ProtectionResult_PROTECTION_RESULT_UNSPECIFIED {
+		if p.Name == nodeconfig.NodesOnly && p.Result != agentv1.ProtectionResult_PROTECTION_RESULT_UNSPECIFIED {
 			return p.Result == agentv1.ProtectionResult_PROTECTION_RESULT_LOST, true
 		}
 	}
 
-	isClosed := func(d *agentv1.Door) bool { return d.Name == tlschange.NodesOnly && d.Closed }
+	isClosed := func(d *agentv1.Door) bool { return d.Name == nodeconfig.NodesOnly && d.Closed }
 	if slices.ContainsFunc(m.GetDoors().GetDoors(), isClosed) {
 		return false, true
 	}

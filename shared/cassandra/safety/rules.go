@@ -7,7 +7,7 @@ package safety
 
 import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // The severities of these rules. Lesser ones do not decide a verdict.
@@ -134,7 +134,7 @@ var Rules = []*Rule{
 		Title:   "Nodes check permissions",
 		Problem: "A node lets every role do everything",
 		Advice:  "Run `csm cluster secure`. It grants the roles their access, and sets authorizer to CassandraAuthorizer.",
-		Needs:   []Need{isNot("authorizer", tlschange.NoPermissions)},
+		Needs:   []Need{isNot("authorizer", nodeconfig.NoPermissions)},
 		Examine: Guidance{Topic: "permissions", Command: secure, Follows: []string{"node-authentication"},
 			Fix: "authorizer: CassandraAuthorizer, and GRANT each role its access"}},
 

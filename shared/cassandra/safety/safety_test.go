@@ -6,9 +6,9 @@ import (
 	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety/safetytest"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 var now = time.Unix(1e9, 0)
@@ -62,7 +62,7 @@ func TestAGoodVerdictNeedsAllItsEvidence(t *testing.T) {
 func TestASettingCountsAgainstABetterHandshake(t *testing.T) {
 	for want, change := range map[string]func(*agentv1.InstanceFacts){
 		"node-client-encrypted": func(i *agentv1.InstanceFacts) { i.Observation.Settings.ClientEnabled = false },
-		"node-authentication":   func(i *agentv1.InstanceFacts) { i.Observation.Settings.Authenticator = tlschange.NoLogins },
+		"node-authentication":   func(i *agentv1.InstanceFacts) { i.Observation.Settings.Authenticator = nodeconfig.NoLogins },
 	} {
 		if got := judge(change).Failed; !slices.Equal(got, []string{want}) {
 			t.Errorf("got the failed rules %v, want %s", got, want)
@@ -83,7 +83,7 @@ func TestAnUnsetOptionalIsAWeaknessOnlyWhereCassandraFallsBack(t *testing.T) {
 }
 
 func TestTheDefaultPasswordGetsARemedyThatTheAuthenticatorAllows(t *testing.T) {
-	for authenticator, want := range map[string]string{tlschange.Passwords: "csm cluster secure", "corp.LDAPAuthenticator": ""} {
+	for authenticator, want := range map[string]string{nodeconfig.Passwords: "csm cluster secure", "corp.LDAPAuthenticator": ""} {
 		node := safety.OfNode(&agentv1.InstanceFacts{Authenticator: authenticator}, now)
 
 		_, worst := safety.Cluster{Nodes: []safety.Node{node}, Failed: []string{safety.DefaultPassword}}.Judge()

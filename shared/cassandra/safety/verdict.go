@@ -7,9 +7,9 @@ import (
 	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // The levels of a verdict, worst first. None says "safe", because no view sees everything.
@@ -86,7 +86,7 @@ func OfNode(i *agentv1.InstanceFacts, now time.Time) Node {
 	internode := OfPort(ports[probe.Internode].address, ports[probe.Internode].Result)
 
 	n := Node{Observed: isObserved(i), letsAnyoneIn: f.LetsAnyoneIn(), ports: portsOf(i)}
-	n.keepsLogins = tlschange.KeepsLogins(i.GetAuthenticator(), i.GetCassandraVersion())
+	n.keepsLogins = nodeconfig.KeepsLogins(i.GetAuthenticator(), i.GetCassandraVersion())
 	n.ServesNoCertificate = cql["tls"] == false && internode["tls"] == false
 	for _, r := range Rules {
 		if r.Subject == endpoint {

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // maxCost bounds the work for a hash that a server chose. Cassandra's default is 10, and each step doubles the time.
@@ -36,14 +36,14 @@ type Summary struct {
 
 // Summarize judges all roles of a cluster. onAllKeyspaces holds each role's permissions on the resource "data", and may be nil.
 func Summarize(roles map[string]Role, onAllKeyspaces map[string][]string) Summary {
-	s := Summary{Count: len(roles), DefaultPassword: HasDefaultPassword(roles[tlschange.DefaultRole]),
+	s := Summary{Count: len(roles), DefaultPassword: HasDefaultPassword(roles[nodeconfig.DefaultRole]),
 		Superusers: []string{}, InheritedSuperusers: []string{}}
 	if onAllKeyspaces != nil {
 		s.BroadRoles = []string{}
 	}
 
 	superusers := findSuperusers(roles)
-	s.DefaultSuperuser = superusers[tlschange.DefaultRole]
+	s.DefaultSuperuser = superusers[nodeconfig.DefaultRole]
 
 	changes := func(permission string) bool {
 		return permission == "MODIFY" || permission == "ALTER" || permission == "DROP"
@@ -90,7 +90,7 @@ func HasDefaultPassword(r Role) *bool {
 	}
 
 	if cost, err := bcrypt.Cost([]byte(r.PasswordHash)); err == nil && cost <= maxCost {
-		return new(bcrypt.CompareHashAndPassword([]byte(r.PasswordHash), []byte(tlschange.DefaultRole)) == nil)
+		return new(bcrypt.CompareHashAndPassword([]byte(r.PasswordHash), []byte(nodeconfig.DefaultRole)) == nil)
 	}
 	return nil
 }

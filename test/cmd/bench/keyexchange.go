@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
@@ -39,7 +39,7 @@ func (b *bench) keyExchange(ctx context.Context) error {
 	defer r.Kill()
 
 	n := r.Nodes[0]
-	n.JVM = []string{tlschange.NamedGroups}
+	n.JVM = []string{nodeconfig.NamedGroups}
 	if err := startSelfSigned(ctx, r, nil); err != nil {
 		return fmt.Errorf("start the node: %w", err)
 	}

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 )
 
@@ -160,11 +160,11 @@ func (r *largeRing) nodeDownCost(ctx context.Context) (float64, error) {
 
 // startRestarts starts a rolling restart. abort ends it.
 func (r *largeRing) startRestarts(ctx context.Context, windows ...string) (name string, abort func() error, _ error) {
-	body := object{"goal": migration.Restart, "windows": append([]string{}, windows...)}
+	body := object{"goal": securing.Restart, "windows": append([]string{}, windows...)}
 	var started struct{ Name string }
 
 	err := every(ctx, 2*time.Second, 30*time.Second, func() error {
-		var plan migration.MigrationPlan
+		var plan securing.MigrationPlan
 		if err := r.post(ctx, r.path()+"/migrations:plan", body, &plan); err != nil {
 			return err
 		}
@@ -193,7 +193,7 @@ func (r *largeRing) restartEntries(ctx context.Context) (float64, error) {
 	for i, restarts := range []int{skipped, skipped + counted} {
 		err := every(ctx, 200*time.Millisecond, 5*time.Minute, func() error { return r.hasRestarted(ctx, restarts) })
 		if err != nil {
-			var m migration.Migration
+			var m securing.Migration
 			return 0, errors.Join(err, r.get(context.WithoutCancel(ctx), name, &m), fmt.Errorf("%s, awaits %+v", m.State, m.Awaits))
 		}
 		if applied[i], err = r.applied(ctx); err != nil {

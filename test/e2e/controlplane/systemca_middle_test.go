@@ -201,7 +201,7 @@ func TestControllersOfAnotherReleaseTakeOverInTheMiddleOfARotation(t *testing.T)
 	ctx := t.Context()
 	bin := t.TempDir()
 	const version = "v99.0.0-another"
-	build := exec.Command("go", "build", "-ldflags", "-X github.com/cassandra-security-manager/csm/shared/cli.Version="+version,
+	build := exec.Command("go", "build", "-ldflags", "-X github.com/cassandra-security-manager/csm/shared/term.Version="+version,
 		"-o", bin+"/", "./controller/cmd/csm-controller")
 	build.Dir, build.Env = "../../..", append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {

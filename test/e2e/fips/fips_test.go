@@ -17,10 +17,10 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
@@ -48,7 +48,7 @@ func TestAFIPSBuildNamesItsModuleAndRefusesJKS(t *testing.T) {
 		out, _ := exec.Command(filepath.Join(dir, "csm-agent"), args...).Output() // findings have an exit code of their own
 		return string(out)
 	}
-	var b cli.Build
+	var b term.Build
 	if err := json.Unmarshal([]byte(agent("version", "-o", "json")), &b); err != nil || !b.FIPS || !strings.HasPrefix(b.FIPSModule, "v") {
 		t.Errorf("%+v, %v: the module is not one with a certificate", b, err)
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
@@ -50,7 +50,7 @@ func (e *deployment) replaced() {
 	out := e.planned("node", "replace", "prod/n3", "--ip", n.Address.String(), "--ip", "127.0.0.1", "--dns",
 		"n3.lives.example", "--reason", "disk died")
 	if v := e.until("n3", "its old identity to end", func(v registry.Node) bool {
-		return v.State == record.Revoked
+		return v.State == fleetdb.Revoked
 	}); strings.Contains(strings.Join(v.Names.IPs, " "), old.Address.String()) {
 		e.t.Errorf("the names are still those of the old host: %+v", v.Names)
 	}
@@ -58,7 +58,7 @@ func (e *deployment) replaced() {
 	e.agents["n3"] = e.agents[n.Name]
 	delete(e.agents, n.Name)
 	e.until("n3", "installed on the new host", func(v registry.Node) bool {
-		return v.Incarnation == 2 && v.State == record.Active && installed(v)
+		return v.Incarnation == 2 && v.State == fleetdb.Active && installed(v)
 	})
 	n.JVM = append(n.JVM, ring.ShortDelay, "-Dcassandra.replace_address_first_boot="+old.Address.String())
 	e.must(n.Start())
@@ -78,7 +78,7 @@ func (e *deployment) replaced() {
 		return nil
 	}))
 	oldAgent.Process.Kill()
-	if v, err := e.node("n3"); err != nil || v.Incarnation != 2 || v.State != record.Active {
+	if v, err := e.node("n3"); err != nil || v.Incarnation != 2 || v.State != fleetdb.Active {
 		e.t.Errorf("the old host did something: %+v %v", v, err)
 	}
 
@@ -105,7 +105,7 @@ func (e *deployment) rebuilt() {
 	e.must(os.RemoveAll(e.agents["n2"].Dir))
 	e.enrol(n, e.token("node", "rejoin", "prod/n2"))
 	e.until("n2", "installed again", func(v registry.Node) bool {
-		return v.Incarnation == before.Incarnation+1 && v.State == record.Active && installed(v)
+		return v.Incarnation == before.Incarnation+1 && v.State == fleetdb.Active && installed(v)
 	})
 
 	// A node that replaces its own address hibernates, and exits unless a peer gossips to it (CASSANDRA-19580).
@@ -180,7 +180,7 @@ func (e *deployment) decommissioned() {
 	}
 	e.relist("n2", "n3")
 	v := e.until("n5", "proposed for removal", func(v registry.Node) bool { _, is := e.proposal(v); return is })
-	if c, _ := e.proposal(v); v.State != record.Active || !strings.Contains(c.Remedy, "csm node remove prod/n5") {
+	if c, _ := e.proposal(v); v.State != fleetdb.Active || !strings.Contains(c.Remedy, "csm node remove prod/n5") {
 		e.t.Errorf("state %s, %+v", v.State, c)
 	}
 	for _, args := range [][]string{{"cluster", "get", "prod"}, {"node", "get", "prod/n5"}, {"node", "list"}} {
@@ -192,7 +192,7 @@ func (e *deployment) decommissioned() {
 		e.t.Errorf("removed without a plan: %s", out)
 	}
 	e.planned("node", "remove", "prod/n5", "--reason", "decommissioned")
-	v = e.until("n5", "removed", func(v registry.Node) bool { return v.State == record.Revoked })
+	v = e.until("n5", "removed", func(v registry.Node) bool { return v.State == fleetdb.Revoked })
 	if c, is := e.proposal(v); is {
 		e.t.Errorf("still proposed: %s", c.Message)
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
@@ -19,11 +19,11 @@ func TestTodayGoesOnWithSignersAndAHalfDoneRun(t *testing.T) {
 
 	e.start()
 	e.remembers()
-	e.keepsHalfDoneRun(migration.Paused)
+	e.keepsHalfDoneRun(securing.Paused)
 	e.readsAgentFolder()
 
 	e.changed(e.Controllers[0])
-	e.keepsHalfDoneRun(migration.Paused)
+	e.keepsHalfDoneRun(securing.Paused)
 }
 
 func TestABackupWithSignersAndAHalfDoneRunIsRestored(t *testing.T) {
@@ -39,7 +39,7 @@ func TestABackupWithSignersAndAHalfDoneRunIsRestored(t *testing.T) {
 		}
 		return nil
 	}))
-	e.keepsHalfDoneRun(migration.Aborted)
+	e.keepsHalfDoneRun(securing.Aborted)
 }
 
 // keepsHalfDoneRun checks what never expires.
@@ -65,7 +65,7 @@ func beforeAndAfterFinalizing(t *testing.T, test func(*testing.T, *storedRing)) 
 func TestTheHalfDoneRunContinuesToItsEnd(t *testing.T) {
 	beforeAndAfterFinalizing(t, func(t *testing.T, r *storedRing) {
 		r.control("resume")
-		r.runUntil(migration.Done)
+		r.runUntil(securing.Done)
 
 		r.wantSecured()
 		if r.restarts != 3 {
@@ -77,7 +77,7 @@ func TestTheHalfDoneRunContinuesToItsEnd(t *testing.T) {
 func TestTheHalfDoneRunIsRolledBack(t *testing.T) {
 	beforeAndAfterFinalizing(t, func(t *testing.T, r *storedRing) {
 		r.control("back")
-		r.runUntil(migration.RolledBack)
+		r.runUntil(securing.RolledBack)
 
 		r.wantPlaintext()
 		if r.retired {
@@ -89,10 +89,10 @@ func TestTheHalfDoneRunIsRolledBack(t *testing.T) {
 func TestTheHalfDoneRunIsFinishedAndThenUndone(t *testing.T) {
 	beforeAndAfterFinalizing(t, func(_ *testing.T, r *storedRing) {
 		r.control("resume")
-		r.runUntil(migration.Done)
+		r.runUntil(securing.Done)
 
 		r.control("back")
-		r.runUntil(migration.RolledBack)
+		r.runUntil(securing.RolledBack)
 		r.wantPlaintext()
 	})
 }
@@ -103,30 +103,30 @@ func (r *storedRing) wantSecured() {
 		r.t.Error("got no request to retire the role cassandra, want one")
 	}
 
-	r.wantOfEachNode(func(s tlschange.Settings) map[string]bool {
+	r.wantOfEachNode(func(s nodeconfig.Settings) map[string]bool {
 		return map[string]bool{
 			"TLS on all links":      s.Internode.Mode == "all" && !s.Internode.Optional,
 			"certificates of peers": s.Internode.ClientAuth == "true",
 			"TLS from all clients":  s.Client.Enabled && !s.Client.Optional,
 			"logins":                s.HasLogins(),
-			"permissions":           s.Access.Authorizer != tlschange.NoPermissions,
+			"permissions":           s.Access.Authorizer != nodeconfig.NoPermissions,
 		}
 	})
 }
 
 func (r *storedRing) wantPlaintext() {
 	r.t.Helper()
-	r.wantOfEachNode(func(s tlschange.Settings) map[string]bool {
+	r.wantOfEachNode(func(s nodeconfig.Settings) map[string]bool {
 		return map[string]bool{
 			"plaintext links":   s.Internode.Mode == "none",
 			"plaintext clients": !s.Client.Enabled,
 			"no logins":         !s.HasLogins(),
-			"no permissions":    s.Access.Authorizer == tlschange.NoPermissions,
+			"no permissions":    s.Access.Authorizer == nodeconfig.NoPermissions,
 		}
 	})
 }
 
-func (r *storedRing) wantOfEachNode(facts func(tlschange.Settings) map[string]bool) {
+func (r *storedRing) wantOfEachNode(facts func(nodeconfig.Settings) map[string]bool) {
 	r.t.Helper()
 	for _, n := range r.nodes {
 		if n.file != n.running {

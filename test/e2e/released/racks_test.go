@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 )
 
@@ -38,7 +38,7 @@ func TestTheRunByRackContinuesToItsEnd(t *testing.T) {
 	r := openStoredRing(t, released.Seventh)
 
 	r.control("resume")
-	r.runUntil(migration.Done)
+	r.runUntil(securing.Done)
 
 	if r.restarts != 5 {
 		t.Errorf("got %d restarts, want 5: the release has restarted one of six nodes", r.restarts)

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
@@ -31,7 +31,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 )
@@ -42,9 +42,9 @@ type storedRing struct {
 	t          *testing.T
 	log        *statetest.Log
 	fleet      *registry.Fleet
-	migrations migration.Migrations
-	run        migration.Migration
-	logins     migration.RingLogins
+	migrations securing.Migrations
+	run        securing.Migration
+	logins     securing.RingLogins
 	nodes      []*storedNode
 
 	restarts int
@@ -57,7 +57,7 @@ type storedRing struct {
 type storedNode struct {
 	name          string
 	report        registry.Report
-	file, running tlschange.Settings
+	file, running nodeconfig.Settings
 	look          uint64
 }
 
@@ -87,7 +87,7 @@ func openStoredRing(t *testing.T, release released.Release) *storedRing {
 	store, clock := r.log.Store, r.log.Clock
 	sealed := keyring.New(store, r.log, nil, in.Name)
 	r.fleet = domain.AssembleOn(settings.DefaultConfig(), sealed, store, r.log, metrics.New(), clock).Fleet
-	r.migrations = migration.Migrations{Store: store, Log: r.log, Clock: clock}
+	r.migrations = securing.Migrations{Store: store, Log: r.log, Clock: clock}
 
 	r.readRun()
 	r.must("read the nodes", store.View(t.Context(), r.readNodes))
@@ -143,7 +143,7 @@ func scanNode(row state.Scanner) (*storedNode, error) {
 	}
 
 	facts := n.report.Instance.Migration
-	n.file, n.running = *tlschange.FromProto(facts.File), *tlschange.FromProto(facts.Running)
+	n.file, n.running = *nodeconfig.FromProto(facts.File), *nodeconfig.FromProto(facts.Running)
 	return n, nil
 }
 
@@ -173,7 +173,7 @@ func (r *storedRing) control(verb string) {
 // runUntil lets the agents, the operator and the leader take turns until the run is in a state.
 func (r *storedRing) runUntil(want string) {
 	r.t.Helper()
-	needsPasswords := func(w migration.Reason) bool { return w.Code == migration.PasswordsNeeded }
+	needsPasswords := func(w securing.Reason) bool { return w.Code == securing.PasswordsNeeded }
 
 	for range 300 {
 		r.log.Clock.Advance(5 * time.Second)
@@ -196,7 +196,7 @@ func (r *storedRing) runUntil(want string) {
 	r.t.Fatalf("got the state %s, which waits for %+v; want %s", r.run.State, r.run.Awaits, want)
 }
 
-func (r *storedRing) writeRoles(_ context.Context, work migration.RoleWork) (covered []string, _ error) {
+func (r *storedRing) writeRoles(_ context.Context, work securing.RoleWork) (covered []string, _ error) {
 	r.retired = r.retired || work.Retire
 	return work.Covered, nil
 }
@@ -245,7 +245,7 @@ func (n *storedNode) step(target *agentv1.MigrationTarget) (restarts bool) {
 
 	case target.Step != facts.Step:
 		facts.Step, facts.Phase = target.Step, agentv1.StepPhase_STEP_PHASE_READY
-		if want := tlschange.FromProto(target.Settings); want != nil {
+		if want := nodeconfig.FromProto(target.Settings); want != nil {
 			n.file = *want
 		}
 		if n.file == n.running && !target.Force {

@@ -1,4 +1,4 @@
-// The cluster screen during a migration. test/e2e/migration has paused one in pass 2, on a real cluster of two with a
+// The cluster screen during a migration. test/e2e/securing has paused one in pass 2, on a real cluster of two with a
 // plaintext client and a middlebox that keeps the links to n2 in plaintext.
 import assert from 'node:assert/strict'
 import { after } from 'node:test'

@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/observe"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const (
@@ -103,15 +103,15 @@ func (l lifelike) Restart(context.Context) error {
 var errNoEdit = errors.New("a simulated node only restarts")
 
 // EditFrom implements restart.Host.
-func (lifelike) EditFrom(context.Context, restart.Recall, tlschange.Settings, string) error {
+func (lifelike) EditFrom(context.Context, restart.Recall, nodeconfig.Settings, string) error {
 	return errNoEdit
 }
 
 // Restore implements restart.Host.
-func (lifelike) Restore(context.Context, tlschange.Settings) error { return errNoEdit }
+func (lifelike) Restore(context.Context, nodeconfig.Settings) error { return errNoEdit }
 
 // RestoreWhole implements restart.Host.
-func (lifelike) RestoreWhole(context.Context, tlschange.Settings) error { return errNoEdit }
+func (lifelike) RestoreWhole(context.Context, nodeconfig.Settings) error { return errNoEdit }
 
 // Remember implements restart.Host.
 func (lifelike) Remember(context.Context, string) error { return nil }

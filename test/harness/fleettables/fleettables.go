@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/reopening"
 	"github.com/cassandra-security-manager/csm/controller/ops/restore"
@@ -21,7 +21,7 @@ import (
 // Complete adds the tables of the other modules that the fleet reads, without their commands.
 func Complete(modules ...state.Module) []state.Module {
 	for _, m := range []state.Module{members.Module(), restriction.Module(), push.Module(), orders.Module(), protection.Module(),
-		reopening.Module(), migration.Module(), bundle.Module(nil), database.Module(), holder.Module(), restore.Module()} {
+		reopening.Module(), securing.Module(), bundle.Module(nil), database.Module(), holder.Module(), restore.Module()} {
 		if !slices.ContainsFunc(modules, func(given state.Module) bool { return given.Name == m.Name }) {
 			modules = append(modules, state.Module{Name: m.Name, Migrations: m.Migrations, Alterations: m.Alterations})
 		}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/cassandra/jmx"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
@@ -104,14 +104,14 @@ func (s *System) drain(ctx context.Context, n *ring.Node) error {
 
 	words := []string{"drain"} // it waits for a drain that has begun
 	if _, err := os.Stat(JMXLoginFile(n)); err == nil {
-		words = append([]string{"-u", tlschange.JMXAgentUser, "-pwf", JMXLoginFile(n)}, words...)
+		words = append([]string{"-u", nodeconfig.JMXAgentUser, "-pwf", JMXLoginFile(n)}, words...)
 	}
 	_, err = n.RunNodetool(ctx, words...)
 	return err
 }
 
 // JMXLoginFile is the password file that the stage jmx-login gives to a node.
-func JMXLoginFile(n *ring.Node) string { return filepath.Join(n.Stores, tlschange.JMXLoginFile) }
+func JMXLoginFile(n *ring.Node) string { return filepath.Join(n.Stores, nodeconfig.JMXLoginFile) }
 
 func drainByJMX(ctx context.Context, n *ring.Node) error {
 	conn, err := jmx.Dial(ctx, "127.0.0.1", uint16(n.JMX), nil)

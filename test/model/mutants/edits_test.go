@@ -11,7 +11,7 @@ import (
 // An edit is a mutant that no dropped operand gives, or that lies outside the places. old stands once in the file, within a function.
 type edit struct{ file, old, new string }
 
-var edits = slices.Concat(rotationEdits, restartEdits, migrationEdits)
+var edits = slices.Concat(rotationEdits, restartEdits, securingEdits)
 
 // mutant puts an edited copy of the function's body at the beginning of that body.
 func (e edit) mutant() (mutant, error) {

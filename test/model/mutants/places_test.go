@@ -36,7 +36,7 @@ var onlyWords = regexp.MustCompile(`^(describe|advise|explain|display)|^[a-z]+(R
 
 var places = []place{
 	// Securing, and the ring.
-	{dir: "controller/fleet/changes/migration", leftOut: `accessstages apply blockers choice commands declare draft endpoints estimate export facts finish impact locallogins
+	{dir: "controller/fleet/changes/securing", leftOut: `accessstages apply blockers choice commands declare draft endpoints estimate export facts finish impact locallogins
 		members migration outages paths plan podsback result roles rolesfirst run runstages secureview stages steps store tools toolstages
 		upcoming view waits warnings wayback`},
 	{dir: "controller/fleet/nodes/ring"},
@@ -83,7 +83,7 @@ var places = []place{
 // suites are the folders whose tests may notice a mutant. Coverage chooses among these tests.
 var suites = strings.Fields(`agent/agenttest agent/config agent/guard agent/helper agent/install agent/links agent/node agent/node/decide
 	agent/restart agent/survey controller/access/idtoken controller/access/login controller/access/oidc controller/access/rbac
-	controller/access/trustrule controller/cmd/csm/commands controller/fleet/registry controller/fleet/agents/agentapi controller/fleet/changes/migration
+	controller/access/trustrule controller/cmd/csm/commands controller/fleet/registry controller/fleet/agents/agentapi controller/fleet/changes/securing
 	controller/fleet/nodes/ring controller/fleet/changes/rollout controller/fleet/changes/rotation controller/fleet/changes/rotation/phases
 	controller/fleet/changes/systemca controller/platform/rest controller/server/requests shared/host/trustedfile
 	controller/access/login/loginapi controller/fleet/certificates/orders controller/access controller/access/approval controller/access/ldap

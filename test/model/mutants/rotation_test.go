@@ -18,9 +18,9 @@ const (
 	stepFile    = "controller/fleet/changes/rollout/step.go"
 	verbsFile   = "controller/fleet/changes/rollout/verbs.go"
 	factsFile   = "controller/fleet/changes/rollout/facts.go"
-	claimFile   = "controller/fleet/certificates/move/claims.go"
+	claimFile   = "controller/fleet/certificates/storeupdate/claims.go"
 	backFile    = "agent/install/reprove.go"
-	guardFile   = "controller/fleet/certificates/move/guard.go"
+	guardFile   = "controller/fleet/certificates/storeupdate/guard.go"
 	outsideFile = "controller/fleet/changes/rotation/outside.go"
 	askFile     = "agent/survey/question.go"
 	levelFile   = "shared/cassandra/topology/spread.go"
@@ -70,7 +70,7 @@ var rotationEdits = []edit{
 	{viewFile, `	if more {`, `	if false && more {`},
 	{viewFile, "if s.r.phase.Undo() {\n\t\toutgoing, stays", "if false {\n\t\toutgoing, stays"},
 	{outsideFile, `if n.Incarnation == 0 ||`, `if true || n.Incarnation == 0 ||`},
-	{outsideFile, `n.Agent == record.Revoked ||`, `false && n.Agent == record.Revoked ||`},
+	{outsideFile, `n.Agent == fleetdb.Revoked ||`, `false && n.Agent == fleetdb.Revoked ||`},
 	{outsideFile, `case i >= 0:`, `case false:`},
 	{outsideFile, `n.Running && n.Connected, "normal"`, `true, "normal"`},
 	{seenFile, `if side == phases.After {`, `if side != phases.Unknown {`},
@@ -172,7 +172,7 @@ var rotationEdits = []edit{
 
 	{guardFile, `case m.Node != c.Node || m.Store != c.Store:`, `case false:`},
 	{guardFile, `case c.Incarnation != n.Incarnation || m.Incarnation != n.Incarnation:`, `case false:`},
-	{guardFile, `case m.State != record.MoveOpen || m.Expires <= a.Now.UnixMilli():`, `case false:`},
+	{guardFile, `case m.State != fleetdb.MoveOpen || m.Expires <= a.Now.UnixMilli():`, `case false:`},
 	{guardFile, `if err := checkAuthority(a, m, c.Issuer); err != nil {`, `if err := checkAuthority(a, m, c.Issuer); false && err != nil {`},
 	{guardFile, `if !ok {`, `if false && !ok {`},
 

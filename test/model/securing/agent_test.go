@@ -16,11 +16,11 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
@@ -60,17 +60,17 @@ type helper struct {
 	h *host
 }
 
-func (x helper) EditFrom(ctx context.Context, from restart.Recall, want tlschange.Settings, password string) error {
+func (x helper) EditFrom(ctx context.Context, from restart.Recall, want nodeconfig.Settings, password string) error {
 	defer x.w.noteWrite(x.h)
 	return x.Site.EditFrom(ctx, from, want, password)
 }
 
-func (x helper) Restore(ctx context.Context, want tlschange.Settings) error {
+func (x helper) Restore(ctx context.Context, want nodeconfig.Settings) error {
 	defer x.w.noteWrite(x.h)
 	return x.Site.Restore(ctx, want)
 }
 
-func (x helper) RestoreWhole(ctx context.Context, want tlschange.Settings) error {
+func (x helper) RestoreWhole(ctx context.Context, want nodeconfig.Settings) error {
 	defer x.w.noteWrite(x.h)
 	return x.Site.RestoreWhole(ctx, want)
 }
@@ -104,7 +104,7 @@ func (w *world) enrol(h *host, token string) {
 		Peer: h.address(), Agent: agentFacts(h), Instance: instanceFacts(h)})
 	w.must(err)
 
-	h.agent.Joined, h.agent.signals = joined, w.csm.Log.Store.Watch(record.TargetSignals(joined.Node)...)
+	h.agent.Joined, h.agent.signals = joined, w.csm.Log.Store.Watch(fleetdb.TargetSignals(joined.Node)...)
 	w.startAgent(h)
 }
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // startTurns is how many turns Cassandra is down in a restart.
@@ -29,7 +29,7 @@ type host struct {
 	isTranslated bool
 
 	// running is nil while Cassandra is down. startedWith is the cassandra.yaml that it last started with.
-	running     *tlschange.Settings
+	running     *nodeconfig.Settings
 	startedWith string
 	process     cassandra.Process
 	starts      int
@@ -39,14 +39,14 @@ type host struct {
 	restart *restartOrder
 
 	// origin is what the host must run after a rollback, and firstYAML the file that it was installed with.
-	origin    tlschange.Settings
+	origin    nodeconfig.Settings
 	firstYAML string
 	// edits are the lines that the operator has added to cassandra.yaml.
 	edits []string
 	// hookFails makes the next hook stop Cassandra and fail. startsBroken makes the next restart lose a self-check.
 	hookFails, startsBroken, isBroken bool
 	// brokenWith are the settings of that restart. Each start with them is broken, until the operator corrects the cause.
-	brokenWith *tlschange.Settings
+	brokenWith *nodeconfig.Settings
 	// isLost is true once the machine is gone for good, and hasLeft once its ring has forgotten it.
 	isLost, hasLeft bool
 	// isKeptDown means that the operator cannot start Cassandra yet.
@@ -59,7 +59,7 @@ type host struct {
 type restartOrder struct {
 	turn   int
 	time   time.Time
-	before tlschange.Settings
+	before nodeconfig.Settings
 }
 
 func (h *host) hostID() []byte { return append(make([]byte, 14), byte(h.number>>8), byte(h.number)) }
@@ -82,7 +82,7 @@ func (w *world) newHost(name, datacenter, rack, template string) *host {
 
 	w.must(os.MkdirAll(filepath.Join(h.dir, "tls"), 0o700))
 	w.must(os.WriteFile(filepath.Join(h.dir, "hook"), []byte("#!/bin/sh\n"), 0o700))
-	w.must(os.WriteFile(filepath.Join(h.dir, tlschange.EnvFile), nil, 0o600))
+	w.must(os.WriteFile(filepath.Join(h.dir, nodeconfig.EnvFile), nil, 0o600))
 	w.writeYAML(h, strings.NewReplacer("FOLDER", h.dir, "ADDRESS", h.address(), "PRIVATE", h.listenAddress()).Replace(template))
 
 	h.firstYAML = w.readYAML(h)
@@ -103,7 +103,7 @@ func (w *world) writeYAML(h *host, text string) {
 
 // noteWrite dates the host's files by the fake clock, because the agent compares them with the start of Cassandra.
 func (w *world) noteWrite(h *host) {
-	for _, name := range []string{h.config(), filepath.Join(h.dir, tlschange.EnvFile)} {
+	for _, name := range []string{h.config(), filepath.Join(h.dir, nodeconfig.EnvFile)} {
 		w.must(os.Chtimes(name, w.now(), w.now()))
 	}
 	if h.agent != nil {
@@ -224,7 +224,7 @@ func canLink(a, b *host) bool {
 
 // A linkKind is shared by running nodes that link with the same others.
 type linkKind struct {
-	tlschange.Internode
+	nodeconfig.Internode
 	datacenter, rack string
 }
 
@@ -248,7 +248,7 @@ func (w *world) runningHosts() []*host {
 	return slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return h.running == nil })
 }
 
-func describe(s tlschange.Settings) string {
+func describe(s nodeconfig.Settings) string {
 	return fmt.Sprintf("internode %s (optional %t, peers %d), CQL TLS %t (optional %t), %s, reads at %s", s.Internode.Mode,
 		s.Internode.Optional, s.Internode.Peers, s.Client.Enabled, s.Client.Optional, s.Authenticator, s.AuthReads)
 }

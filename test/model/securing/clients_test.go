@@ -9,8 +9,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -48,11 +48,11 @@ type role struct {
 }
 
 func stockRoles() map[string]role {
-	return map[string]role{tlschange.DefaultRole: {password: tlschange.DefaultRole, canLogIn: true, isSuperuser: true}}
+	return map[string]role{nodeconfig.DefaultRole: {password: nodeconfig.DefaultRole, canLogIn: true, isSuperuser: true}}
 }
 
 // connects reports whether a node with these settings opens a session for the client.
-func (w *world) connects(c *client, s tlschange.Settings) bool {
+func (w *world) connects(c *client, s nodeconfig.Settings) bool {
 	switch {
 	case c.usesJMX:
 		return !s.JVM.GuardJMX
@@ -61,31 +61,31 @@ func (w *world) connects(c *client, s tlschange.Settings) bool {
 	case c.hasTLS && !c.hasCertificate && s.Client.ClientAuth == "true":
 		return false
 	}
-	return s.Authenticator == tlschange.NoLogins || w.roles[c.role].canLogIn
+	return s.Authenticator == nodeconfig.NoLogins || w.roles[c.role].canLogIn
 }
 
 // serves reports whether such a node also answers the client's queries.
-func (w *world) serves(c *client, s tlschange.Settings) bool {
+func (w *world) serves(c *client, s nodeconfig.Settings) bool {
 	r := w.roles[c.role]
-	mayQuery := c.usesJMX || s.Access.Authorizer == tlschange.NoPermissions || r.isSuperuser || r.hasGrant
+	mayQuery := c.usesJMX || s.Access.Authorizer == nodeconfig.NoPermissions || r.isSuperuser || r.hasGrant
 	return w.connects(c, s) && mayQuery
 }
 
 // refuses answers an agent's attempt on its own node.
-func (w *world) refuses(s tlschange.Settings, attempt string) bool {
+func (w *world) refuses(s nodeconfig.Settings, attempt string) bool {
 	switch attempt {
-	case tlschange.TryPlaintext:
+	case nodeconfig.TryPlaintext:
 		return s.Client.Enabled && !s.Client.Optional
-	case tlschange.TryNoCertificate:
+	case nodeconfig.TryNoCertificate:
 		return s.Client.Enabled && s.Client.ClientAuth == "true"
-	case tlschange.TryNoLogin:
-		return s.Authenticator != tlschange.NoLogins
+	case nodeconfig.TryNoLogin:
+		return s.Authenticator != nodeconfig.NoLogins
 	}
-	return s.Authenticator != tlschange.NoLogins && !w.roles[tlschange.DefaultRole].canLogIn
+	return s.Authenticator != nodeconfig.NoLogins && !w.roles[nodeconfig.DefaultRole].canLogIn
 }
 
 // writeRoles does what the migration asks for, with no check of its own.
-func (w *world) writeRoles(_ context.Context, work migration.RoleWork) (covered []string, _ error) {
+func (w *world) writeRoles(_ context.Context, work securing.RoleWork) (covered []string, _ error) {
 	isReached := func(h *host) bool { return h.running.Client.Enabled || h.running.HasLogins() } // the second through its agent
 	if !slices.ContainsFunc(w.runningHosts(), isReached) {
 		return nil, fault.New(fault.Unavailable, "ring-unreachable", "no node accepts TLS")
@@ -109,25 +109,25 @@ func (w *world) writeRoles(_ context.Context, work migration.RoleWork) (covered 
 
 	if work.Retire {
 		w.judgeRetirement()
-		w.roles[tlschange.DefaultRole] = role{}
+		w.roles[nodeconfig.DefaultRole] = role{}
 	}
 	w.isConnected, w.agentsHaveLogin = w.isConnected || work.Finish, w.agentsHaveLogin || work.Connect
 	return slices.Sorted(maps.Keys(w.roles)), nil
 }
 
 // readRoles works once CSM has a login of its own.
-func (w *world) readRoles(context.Context, string) (migration.RingRoles, error) {
+func (w *world) readRoles(context.Context, string) (securing.RingRoles, error) {
 	if !w.isConnected {
-		return migration.RingRoles{}, fault.New(fault.NotFound, "database-not-connected", "CSM has no login")
+		return securing.RingRoles{}, fault.New(fault.NotFound, "database-not-connected", "CSM has no login")
 	}
 	if len(w.runningHosts()) == 0 {
-		return migration.RingRoles{}, errors.New("no node runs")
+		return securing.RingRoles{}, errors.New("no node runs")
 	}
 
-	found := migration.RingRoles{Names: slices.Sorted(maps.Keys(w.roles)), Replicated: w.isReplicated,
-		DefaultRoleActive: w.roles[tlschange.DefaultRole].canLogIn}
+	found := securing.RingRoles{Names: slices.Sorted(maps.Keys(w.roles)), Replicated: w.isReplicated,
+		DefaultRoleActive: w.roles[nodeconfig.DefaultRole].canLogIn}
 	for _, name := range found.Names {
-		if name != tlschange.DefaultRole && w.roles[name].isSuperuser {
+		if name != nodeconfig.DefaultRole && w.roles[name].isSuperuser {
 			found.Superusers = append(found.Superusers, name)
 		}
 	}

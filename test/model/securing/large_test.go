@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
@@ -78,7 +78,7 @@ func TestABusyRingOfThreeDatacentersIsSecuredInFewRounds(t *testing.T) {
 }
 
 func newLargeWorld(t testing.TB, nodes int, wholeRacks bool) *world {
-	spec := goal(migration.Secure)
+	spec := goal(securing.Secure)
 	spec.ByRack, spec.WholeRacks = true, wholeRacks
 
 	r := run{name: "large", sizes: []int{nodes - 2*(nodes/3), nodes / 3, nodes / 3}, spec: spec, isLarge: true}
@@ -118,12 +118,12 @@ func (w *world) secureBusyRing() time.Duration {
 			w.keepDown(victim)
 		}
 
-		if w.status.State == migration.Halted || w.now().Sub(began) > largeLimit {
+		if w.status.State == securing.Halted || w.now().Sub(began) > largeLimit {
 			w.failf("after %s: got the state %s (%s), want done", w.now().Sub(began), w.status.State, w.status.Note)
 		}
 	}
 
-	if lacks := victim.running.Lacks([]string{tlschange.LoginsRequired}); len(lacks) > 0 {
+	if lacks := victim.running.Lacks([]string{nodeconfig.LoginsRequired}); len(lacks) > 0 {
 		w.failf("the node that was down lacks %v", lacks)
 	}
 	return w.now().Sub(began)

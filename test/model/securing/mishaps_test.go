@@ -8,12 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/ops/restore"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -89,30 +89,30 @@ func (w *world) busiest() *host {
 }
 
 func (w *world) pauseRun() {
-	if w.status.State != migration.Running {
+	if w.status.State != securing.Running {
 		return
 	}
 
-	w.set(migration.Pause)
+	w.set(securing.Pause)
 	w.isAway = true
 	w.after(20*time.Minute, func() { w.isAway = false })
 }
 
 func (w *world) rollBack() {
-	if w.wantsBack || w.operator.spec.Goal == migration.Restart {
+	if w.wantsBack || w.operator.spec.Goal == securing.Restart {
 		return
 	}
 
 	w.wantsBack, w.isDone = true, false
-	if w.isLive() && w.status.Goal != migration.Restart {
-		w.set(migration.Back)
+	if w.isLive() && w.status.Goal != securing.Restart {
+		w.set(securing.Back)
 	}
 }
 
 // abort ends the run. The operator then begins again.
 func (w *world) abort() {
 	if w.isLive() {
-		w.set(migration.Abort)
+		w.set(securing.Abort)
 	}
 }
 
@@ -279,13 +279,13 @@ func (w *world) removeNode() {
 	h.isLost, h.hasLeft, h.edits, h.startIn = true, true, nil, 0
 
 	if w.inPods { // the controllers remove a pod that has left
-		w.after(5*time.Minute, func() { w.startOrRemove(migration.Reason{Node: h.agent.Node}) })
+		w.after(5*time.Minute, func() { w.startOrRemove(securing.Reason{Node: h.agent.Node}) })
 	}
 }
 
 // addLateClient starts the weakest client that a node still serves.
 func (w *world) addLateClient(isStubborn bool) {
-	const role = tlschange.DefaultRole
+	const role = nodeconfig.DefaultRole
 	for _, c := range []client{{}, {hasTLS: true}, {hasTLS: true, hasCertificate: true},
 		{role: role}, {hasTLS: true, role: role}, {hasTLS: true, hasCertificate: true, role: role}} {
 		if w.wantsBack {
@@ -339,7 +339,7 @@ func (w *world) runSecondCommand() {
 		w.failf("a second start: got %s and %v, want migration-blocked", resource.Last(name), err)
 	}
 
-	if w.status.Goal == migration.Secure && !w.status.Back {
+	if w.status.Goal == securing.Secure && !w.status.Back {
 		w.actor = "eve"
 		if err := w.sendLogins(); !fault.HasReason(err, "migration-state") {
 			w.retryLater(err)

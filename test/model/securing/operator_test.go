@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -20,16 +20,16 @@ const operatorName = "ada"
 // An operator wants the run's goal, or the way back. She knows only what CSM shows her, and acts only when CSM calls her.
 type operator struct {
 	actor string
-	spec  migration.Spec
+	spec  securing.Spec
 	// wantsBack is true once she has decided to undo all runs. isAway keeps her from acting.
 	wantsBack, isAway bool
 	// logins is her passwords file.
-	logins migration.RingLogins
+	logins securing.RingLogins
 
 	// runs are the migrations that she has started and not undone, and status shows the one that she follows.
 	runs    []string
 	started int
-	status  migration.Migration
+	status  securing.Migration
 	// acceptsOutage is true if CSM has told her of an outage, and she has gone on.
 	acceptsOutage, acceptsLoginOutage bool
 	// halts counts how often she has resumed a halted run.
@@ -45,7 +45,7 @@ type operator struct {
 func newOperator(w *world) operator {
 	o := operator{actor: operatorName, spec: w.run.spec, manifests: map[*host]string{}}
 	o.spec.Cluster = w.cluster
-	o.logins.Superuser = &migration.RingLogin{Role: "admin", Password: "the password in the file"}
+	o.logins.Superuser = &securing.RingLogin{Role: "admin", Password: "the password in the file"}
 	return o
 }
 
@@ -57,15 +57,15 @@ func (w *world) operate() {
 
 	switch {
 	case w.isAway || w.isDone:
-	case w.status.State == migration.Halted:
+	case w.status.State == securing.Halted:
 		w.resumeHalted()
-	case w.status.State == migration.Paused:
-		w.set(migration.Resume)
-	case w.status.State == migration.Running:
+	case w.status.State == securing.Paused:
+		w.set(securing.Resume)
+	case w.status.State == securing.Running:
 		w.followRemedies(w.status.Awaits, w.isCalled)
 	case w.wantsBack:
 		w.undoNext()
-	case w.status.State == migration.Done && w.status.Goal == w.operator.spec.Goal:
+	case w.status.State == securing.Done && w.status.Goal == w.operator.spec.Goal:
 		w.judgeDone()
 		w.isDone = true
 	case !w.isRestarting():
@@ -100,11 +100,11 @@ func (w *world) isCalled() bool {
 }
 
 // begin starts a migration, or follows the remedies of its plan.
-func (w *world) begin(spec migration.Spec) {
+func (w *world) begin(spec securing.Spec) {
 	plan, err := w.migrations.Plan(w.ctx, spec)
 	w.must(err)
 	if len(plan.Blockers) > 0 {
-		w.status = migration.Migration{Awaits: plan.Blockers}
+		w.status = securing.Migration{Awaits: plan.Blockers}
 		w.followRemedies(plan.Blockers, func() bool { return w.idle > idleTurns })
 		return
 	}
@@ -128,7 +128,7 @@ func (w *world) begin(spec migration.Spec) {
 	w.readStatus()
 }
 
-func (w *world) startPlan(spec migration.Spec, plan migration.MigrationPlan, actor string) (string, error) {
+func (w *world) startPlan(spec securing.Spec, plan securing.MigrationPlan, actor string) (string, error) {
 	hash, err := hex.DecodeString(plan.Hash)
 	w.must(err)
 	return w.migrations.Start(w.ctx, spec, hash, "sweep", actor)
@@ -140,9 +140,9 @@ func (w *world) undoNext() {
 		w.status.Name = w.runs[len(w.runs)-1]
 		w.readStatus()
 
-		hasPasses := slices.ContainsFunc(w.status.Passes, func(p migration.MigrationPass) bool { return p.Number > 0 })
-		if hasPasses && w.status.Goal != migration.Restart && w.status.State != migration.RolledBack {
-			w.set(migration.Back)
+		hasPasses := slices.ContainsFunc(w.status.Passes, func(p securing.MigrationPass) bool { return p.Number > 0 })
+		if hasPasses && w.status.Goal != securing.Restart && w.status.State != securing.RolledBack {
+			w.set(securing.Back)
 			return
 		}
 		w.runs = slices.DeleteFunc(w.runs, func(name string) bool { return name == w.status.Name })

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // An origin is how far a ring is secured before CSM comes, and the network that it stands in.
@@ -38,9 +38,9 @@ func (o origin) yaml(index int) string {
 	const keystore = "keystore: FOLDER/tls/own.jks, keystore_password: cassandra"
 	const truststore = "truststore: FOLDER/tls/trust.jks, truststore_password: cassandra"
 
-	authenticator := tlschange.NoLogins
+	authenticator := nodeconfig.NoLogins
 	if o.hasLogins {
-		authenticator = tlschange.Passwords
+		authenticator = nodeconfig.Passwords
 	}
 
 	text := "cluster_name: ring\nlisten_address: PRIVATE\nrpc_address: PRIVATE\nauthenticator: " + authenticator + "\n"

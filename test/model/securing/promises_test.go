@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // This file judges the simulated nodes. Of CSM it reads only what the operator was told.
@@ -23,7 +23,7 @@ func (w *world) judgeRing() {
 
 	admin := w.roles[w.logins.Superuser.Role]
 	holdsAdmin := admin.canLogIn && admin.password == w.logins.Superuser.Password
-	if !holdsAdmin && !w.roles[tlschange.DefaultRole].canLogIn {
+	if !holdsAdmin && !w.roles[nodeconfig.DefaultRole].canLogIn {
 		w.failf("the operator has no superuser that can log in")
 	}
 
@@ -78,7 +78,7 @@ func (w *world) judgeRestart(h *host) {
 	switch {
 	case w.isFrozen && h.agent.stream != "":
 		w.failf("%s restarts during a freeze", h.name)
-	case w.status.State == migration.Paused && h.agent.stream != "":
+	case w.status.State == securing.Paused && h.agent.stream != "":
 		w.failf("%s restarts while the run is paused", h.name)
 	case !w.wasInWindow():
 		w.failf("%s restarts outside the windows", h.name)
@@ -138,7 +138,7 @@ func (w *world) judgeStart(h *host) {
 // isCanaryFor reports whether a node is the only one of its data centre that asks the client for a login, and another one serves it.
 func (w *world) isCanaryFor(h *host, c *client) bool {
 	open := *h.running
-	open.Authenticator, open.Access.Authorizer = tlschange.NoLogins, tlschange.NoPermissions
+	open.Authenticator, open.Access.Authorizer = nodeconfig.NoLogins, nodeconfig.NoPermissions
 	if !w.serves(c, open) {
 		return false
 	}
@@ -153,7 +153,7 @@ func (w *world) isCanaryFor(h *host, c *client) bool {
 // judgeRetirement is called just before the role cassandra loses its login.
 func (w *world) judgeRetirement() {
 	for _, c := range w.clients {
-		if c.role == tlschange.DefaultRole && c.knownSince != 0 && !c.isGivenUp {
+		if c.role == nodeconfig.DefaultRole && c.knownSince != 0 && !c.isGivenUp {
 			w.failf("the retirement cuts off the client %s", c.address())
 		}
 	}
@@ -174,11 +174,11 @@ func (w *world) judgeDone() {
 		switch {
 		case len(lacks) > 0:
 			w.failf("the run is done, but %s lacks %v", h.name, lacks)
-		case goal == migration.Logins && h.running.Authenticator != tlschange.Certificates:
+		case goal == securing.Logins && h.running.Authenticator != nodeconfig.Certificates:
 			w.failf("the run is done, but %s has %s", h.name, h.running.Authenticator)
-		case goal == migration.Restart && h.starts < 2 && h.number <= w.size():
+		case goal == securing.Restart && h.starts < 2 && h.number <= w.size():
 			w.failf("the run is done, but %s has not restarted", h.name)
-		case w.isStageDone(migration.StageLocalLogins) && len(w.membersOf(h.datacenter)) == 2 && h.running.AuthReads != authreads.OneReplica:
+		case w.isStageDone(securing.StageLocalLogins) && len(w.membersOf(h.datacenter)) == 2 && h.running.AuthReads != authreads.OneReplica:
 			w.failf("the stage local-logins is done, but %s reads roles at %s", h.name, h.running.AuthReads)
 		}
 	}
@@ -191,31 +191,31 @@ func (w *world) judgeDone() {
 		}
 	}
 
-	if goal == migration.Secure && (w.roles[tlschange.DefaultRole].canLogIn || !w.isReplicated) {
+	if goal == securing.Secure && (w.roles[nodeconfig.DefaultRole].canLogIn || !w.isReplicated) {
 		w.failf("the run is done, but system_auth has %+v, replicated: %t", w.roles, w.isReplicated)
 	}
 }
 
 func (w *world) isStageDone(name string) bool {
 	return w.status.Secure != nil &&
-		slices.ContainsFunc(w.status.Secure.Stages, func(s migration.SecureStage) bool { return s.Name == name && s.State == "done" })
+		slices.ContainsFunc(w.status.Secure.Stages, func(s securing.SecureStage) bool { return s.Name == name && s.State == "done" })
 }
 
 // promised returns the protections of the goal, and those of each stage that the status calls done.
 func (w *world) promised() []string {
 	goal := w.operator.spec.Goal
-	if goal == migration.Restart {
+	if goal == securing.Restart {
 		return nil
 	}
 
-	names := []string{tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.ClientTLS}
-	if !slices.Contains(w.operator.spec.Skip, migration.StageClientCertificates) {
-		names = append(names, tlschange.ClientCertificates)
+	names := []string{nodeconfig.InternodeTLS, nodeconfig.InternodeCertificates, nodeconfig.ClientTLS}
+	if !slices.Contains(w.operator.spec.Skip, securing.StageClientCertificates) {
+		names = append(names, nodeconfig.ClientCertificates)
 	}
-	if goal == migration.Secure {
-		names = append(names, tlschange.LoginsRequired, tlschange.PermissionsChecked, tlschange.AuditLogOn)
+	if goal == securing.Secure {
+		names = append(names, nodeconfig.LoginsRequired, nodeconfig.PermissionsChecked, nodeconfig.AuditLogOn)
 	}
-	return append(names, slices.DeleteFunc([]string{tlschange.NodesOnly, tlschange.JMXClosed, tlschange.PostQuantum},
+	return append(names, slices.DeleteFunc([]string{nodeconfig.NodesOnly, nodeconfig.JMXClosed, nodeconfig.PostQuantum},
 		func(name string) bool { return !w.isStageDone(name) })...)
 }
 
@@ -227,7 +227,7 @@ func (w *world) judgeRolledBack() {
 		}
 
 		file := *w.parseYAML(h).Settings()
-		if !tlschange.Same(&file, &h.origin) || h.running != nil && !tlschange.Same(h.running, &h.origin) {
+		if !nodeconfig.Same(&file, &h.origin) || h.running != nil && !nodeconfig.Same(h.running, &h.origin) {
 			w.failf("all runs are rolled back, but %s has %+v and runs %+v, want %+v", h.name, file, h.running, h.origin)
 		}
 	}

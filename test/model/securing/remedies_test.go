@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -21,13 +21,13 @@ import (
 // A remedy is what the operator does when a wait's remedy has these words.
 type remedy struct {
 	words string
-	do    func(*world, migration.Reason)
+	do    func(*world, securing.Reason)
 }
 
 func remedies() []remedy {
 	return []remedy{
-		{"sends them", func(w *world, _ migration.Reason) { w.retryLater(w.sendLogins()) }},
-		{"again, which grants them", func(w *world, _ migration.Reason) { w.retryLater(w.sendLogins()) }},
+		{"sends them", func(w *world, _ securing.Reason) { w.retryLater(w.sendLogins()) }},
+		{"again, which grants them", func(w *world, _ securing.Reason) { w.retryLater(w.sendLogins()) }},
 		{"csm cluster adopt", (*world).adopt},
 		{"move it to TLS with a certificate", (*world).giveCertificate},
 		{"has a client certificate; give it one", (*world).giveCertificate},
@@ -38,12 +38,12 @@ func remedies() []remedy {
 		{"map its identity", (*world).allow},
 		{"it will log in by password", (*world).allow},
 		{"--add jmx-login", (*world).allow},
-		{"change the file, and do not restart yet", func(w *world, x migration.Reason) { w.editByHand(w.hostOf(x.Node)) }},
-		{"run `nodetool drain` and restart Cassandra", func(w *world, x migration.Reason) { w.restartByHand(w.hostOf(x.Node)) }},
+		{"change the file, and do not restart yet", func(w *world, x securing.Reason) { w.editByHand(w.hostOf(x.Node)) }},
+		{"run `nodetool drain` and restart Cassandra", func(w *world, x securing.Reason) { w.restartByHand(w.hostOf(x.Node)) }},
 		{"apply it to the resource", (*world).applyPatch},
 		{"csm migration plan --goal restart", (*world).restartRing},
 		{"undo the edit of server_encryption_options", (*world).undoEdit},
-		{"start its agent", func(*world, migration.Reason) {}}, // the mishap does, after a while
+		{"start its agent", func(*world, securing.Reason) {}}, // the mishap does, after a while
 		{"csm node remove", (*world).startOrRemove},
 		{"start it", (*world).startOrRemove},
 		{"to accept the outage", (*world).acceptOutage},
@@ -51,7 +51,7 @@ func remedies() []remedy {
 }
 
 // followRemedies follows the remedies that the operator knows, once isCalled is true.
-func (w *world) followRemedies(waits []migration.Reason, isCalled func() bool) {
+func (w *world) followRemedies(waits []securing.Reason, isCalled func() bool) {
 	for _, x := range waits {
 		all := remedies()
 		at := slices.IndexFunc(all, func(r remedy) bool { return strings.Contains(x.Remedy, r.words) })
@@ -91,13 +91,13 @@ func (w *world) hostOf(node string) *host {
 	return nil
 }
 
-func (w *world) clientOf(x migration.Reason) *client {
+func (w *world) clientOf(x securing.Reason) *client {
 	return w.clients[slices.IndexFunc(w.clients, func(c *client) bool { return c.address() == x.Except })]
 }
 
 // changeClient returns a remedy that changes a client, or gives it up if it cannot change.
-func changeClient(change func(*world, *client)) func(*world, migration.Reason) {
-	return func(w *world, x migration.Reason) {
+func changeClient(change func(*world, *client)) func(*world, securing.Reason) {
+	return func(w *world, x securing.Reason) {
 		c := w.clientOf(x)
 		if c.isStubborn {
 			w.allow(x)
@@ -113,18 +113,18 @@ func changeClient(change func(*world, *client)) func(*world, migration.Reason) {
 }
 
 // giveCertificate chooses the other goal for a client that cannot show one, if the wait offers that.
-func (w *world) giveCertificate(x migration.Reason) {
+func (w *world) giveCertificate(x securing.Reason) {
 	c := w.clientOf(x)
 	_, offer, isOffered := strings.Cut(x.Remedy, "--skip ")
 
 	switch {
 	case c.hasNoWayToCertificate && isOffered:
 		w.operator.spec.Skip = strings.Split(strings.Fields(offer)[0], ",")
-		w.set(migration.Abort)
+		w.set(securing.Abort)
 	case c.hasNoWayToCertificate:
 		w.allow(x)
 	case c.hasCertificate && x.Code == "tls-client": // Cassandra does not show it, so she confirms it. That is no consent to its loss.
-		w.send(&clusterv1.SetMigration{Verb: migration.Resume, AllowClients: []string{x.Except}})
+		w.send(&clusterv1.SetMigration{Verb: securing.Resume, AllowClients: []string{x.Except}})
 	default:
 		changeClient(func(_ *world, c *client) { c.hasTLS, c.hasCertificate = true, true })(w, x)
 	}
@@ -137,8 +137,8 @@ func (w *world) givePassword(c *client) {
 		return
 	}
 
-	if !slices.ContainsFunc(w.logins.Applications, func(l migration.RingLogin) bool { return l.Role == name }) {
-		w.logins.Applications = append(w.logins.Applications, migration.RingLogin{Role: name, Password: "another password"})
+	if !slices.ContainsFunc(w.logins.Applications, func(l securing.RingLogin) bool { return l.Role == name }) {
+		w.logins.Applications = append(w.logins.Applications, securing.RingLogin{Role: name, Password: "another password"})
 	}
 	if w.retryLater(w.sendLogins()); w.roles[name].canLogIn {
 		c.role = name
@@ -146,25 +146,25 @@ func (w *world) givePassword(c *client) {
 }
 
 // givePasswordAndAllow confirms a client that no canary can test. That is no consent to its loss.
-func (w *world) givePasswordAndAllow(x migration.Reason) {
+func (w *world) givePasswordAndAllow(x securing.Reason) {
 	changeClient((*world).givePassword)(w, x)
 	if c := w.clientOf(x); c.role != "" {
-		w.send(&clusterv1.SetMigration{Verb: migration.Resume, AllowClients: []string{x.Except}})
+		w.send(&clusterv1.SetMigration{Verb: securing.Resume, AllowClients: []string{x.Except}})
 	}
 }
 
-func (w *world) allow(x migration.Reason) {
+func (w *world) allow(x securing.Reason) {
 	w.clientOf(x).isGivenUp = true
-	w.send(&clusterv1.SetMigration{Verb: migration.Resume, AllowClients: []string{x.Except}})
+	w.send(&clusterv1.SetMigration{Verb: securing.Resume, AllowClients: []string{x.Except}})
 }
 
-func (w *world) acceptOutage(migration.Reason) {
+func (w *world) acceptOutage(securing.Reason) {
 	w.acceptsOutage, w.acceptsLoginOutage = true, true
-	w.set(migration.Resume)
+	w.set(securing.Resume)
 }
 
 // withChanges returns a cassandra.yaml with the changes that CSM has printed.
-func (w *world) withChanges(yaml string, changes []tlschange.KeyChange) string {
+func (w *world) withChanges(yaml string, changes []nodeconfig.KeyChange) string {
 	data := []byte(yaml)
 	for _, c := range changes {
 		if c.Password {
@@ -172,7 +172,7 @@ func (w *world) withChanges(yaml string, changes []tlschange.KeyChange) string {
 		}
 
 		var err error
-		if c.Section != tlschange.EnvFile {
+		if c.Section != nodeconfig.EnvFile {
 			data, err = yamledit.Set(data, c.Section, c.Key, c.To)
 		}
 		w.must(err)
@@ -196,12 +196,12 @@ func (w *world) restartByHand(h *host) {
 }
 
 // restartRing is the remedy for files that an aborted run has prepared.
-func (w *world) restartRing(migration.Reason) {
-	w.begin(migration.Spec{Cluster: w.cluster, Goal: migration.Restart})
+func (w *world) restartRing(securing.Reason) {
+	w.begin(securing.Spec{Cluster: w.cluster, Goal: securing.Restart})
 }
 
 // undoEdit gives the node that a wait names first the file that it started with.
-func (w *world) undoEdit(x migration.Reason) {
+func (w *world) undoEdit(x securing.Reason) {
 	for _, h := range w.hosts {
 		if strings.HasPrefix(x.Message, h.name+" ") {
 			w.writeYAML(h, h.startedWith)
@@ -209,7 +209,7 @@ func (w *world) undoEdit(x migration.Reason) {
 	}
 }
 
-func (w *world) startOrRemove(x migration.Reason) {
+func (w *world) startOrRemove(x securing.Reason) {
 	for _, h := range w.hosts {
 		switch isNamed := strings.Contains(x.Message, h.name) || resource.Last(x.Node) == h.name; {
 		case !isNamed || h.running != nil:
@@ -253,13 +253,13 @@ func (w *world) resumeHalted() {
 		}
 	}
 
-	w.set(migration.Resume)
+	w.set(securing.Resume)
 }
 
 var patchName = regexp.MustCompile(`(pass|undo)-(\d)\.yaml|secured\.yaml`)
 
 // applyPatch gives each pod's manifest the changes of the plan.
-func (w *world) applyPatch(x migration.Reason) {
+func (w *world) applyPatch(x securing.Reason) {
 	plan, err := w.migrations.Plan(w.ctx, w.operator.spec)
 	w.must(err)
 

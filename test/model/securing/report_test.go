@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // health is what an agent has last asked Cassandra. Its answers grow old, as those of a real agent do.
@@ -199,7 +199,7 @@ func (w *world) doorFacts(h *host) *agentv1.DoorFacts {
 
 	for _, name := range protection.Doors {
 		door := &agentv1.Door{Name: name}
-		if name != tlschange.NodesOnly && !a.runner.Site.ManageYAML {
+		if name != nodeconfig.NodesOnly && !a.runner.Site.ManageYAML {
 			door.Obstacle = "the agent may not edit cassandra-env.sh"
 		}
 		facts.Doors = append(facts.Doors, door)
@@ -237,9 +237,9 @@ func (w *world) checkHealth(h *host) health {
 	return out
 }
 
-func seenClient(c *client, s tlschange.Settings) *agentv1.SeenClient {
+func seenClient(c *client, s nodeconfig.Settings) *agentv1.SeenClient {
 	seen := &agentv1.SeenClient{Address: []byte{10, 9, 0, c.number}, User: "anonymous", Driver: "java", Connections: 1}
-	if s.Authenticator != tlschange.NoLogins {
+	if s.Authenticator != nodeconfig.NoLogins {
 		seen.User = c.role
 	}
 	if c.hasTLS {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
@@ -71,7 +71,7 @@ func (w *world) giveOwnStores(h *host) {
 }
 
 // adopt stands for `csm cluster adopt`, which has a model of its own: the nodes get CSM's certificates, and keep their settings.
-func (w *world) adopt(migration.Reason) {
+func (w *world) adopt(securing.Reason) {
 	w.logf("the operator adopts the cluster")
 
 	for _, h := range w.hosts {
@@ -207,7 +207,7 @@ func (w *world) prove(h *host, file *cassandra.Store, claim string) (own []*agen
 		own = append(own, &agentv1.Proof{Port: port, Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: facts.LeafSha256, Asked: true})
 	}
 
-	caller := record.Caller{Node: a.Node, Cluster: w.cluster, UID: a.UID, Incarnation: a.Incarnation}
+	caller := fleetdb.Caller{Node: a.Node, Cluster: w.cluster, UID: a.UID, Incarnation: a.Incarnation}
 	request := &agentv1.RequestProofsRequest{Claim: claim, Store: file.Name, Ports: facts.Ports, LeafSha256: facts.LeafSha256}
 	for range askingRounds {
 		tasks, prober, err := w.csm.Fleet.RequestProofs(w.ctx, caller, request, func(_, controller string) bool { return controller != "" })

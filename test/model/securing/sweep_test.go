@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 	"github.com/cassandra-security-manager/csm/test/model/placement"
@@ -31,7 +31,7 @@ type run struct {
 	racks string
 	// data is the replication of the application's keyspace. The default is up to three replicas in each data centre.
 	data placement.Keyspace
-	spec migration.Spec
+	spec securing.Spec
 	origin
 	// lacksCertificates means that the application cannot show one.
 	lacksCertificates bool
@@ -56,51 +56,51 @@ func (r run) size() (nodes int) {
 // shortQuiet is longer than a wait may last without a condition.
 const shortQuiet = 30 * time.Minute
 
-func goal(name string, windows ...string) migration.Spec {
-	return migration.Spec{Goal: name, Quiet: shortQuiet, Windows: windows}
+func goal(name string, windows ...string) securing.Spec {
+	return securing.Spec{Goal: name, Quiet: shortQuiet, Windows: windows}
 }
 
-func byRack(wholeRacks bool) migration.Spec {
-	return migration.Spec{Goal: migration.Secure, Quiet: shortQuiet, ByRack: true, WholeRacks: wholeRacks}
+func byRack(wholeRacks bool) securing.Spec {
+	return securing.Spec{Goal: securing.Secure, Quiet: shortQuiet, ByRack: true, WholeRacks: wholeRacks}
 }
 
-func withoutCertificates() migration.Spec {
-	return migration.Spec{Goal: migration.Secure, Quiet: shortQuiet, Skip: []string{migration.StageClientCertificates}}
+func withoutCertificates() securing.Spec {
+	return securing.Spec{Goal: securing.Secure, Quiet: shortQuiet, Skip: []string{securing.StageClientCertificates}}
 }
 
 var runs = []run{
-	{name: "one", sizes: []int{1}, spec: goal(migration.Secure)},
-	{name: "two", sizes: []int{2}, spec: goal(migration.Secure)},
-	{name: "three", sizes: []int{3}, spec: goal(migration.Secure)},
-	{name: "six-in-two-datacenters", sizes: []int{3, 3}, spec: goal(migration.Secure), cost: 4},
-	{name: "small-datacenters", sizes: []int{2, 1}, spec: goal(migration.Secure), origin: origin{hasLogins: true}},
-	{name: "pods", sizes: []int{3}, spec: goal(migration.Secure), inPods: true},
-	{name: "by-hand", sizes: []int{2}, spec: goal(migration.Secure), byHand: true},
-	{name: "windows", sizes: []int{2}, spec: goal(migration.Secure, "01:00-01:20"), origin: origin{hasLogins: true}},
-	{name: "default-waits", sizes: []int{2}, spec: migration.Spec{Goal: migration.Secure, Quiet: 24 * time.Hour}, cost: 8},
-	{name: "mutual-tls", sizes: []int{3}, spec: goal(migration.MutualTLS, "01:00-01:20")},
-	{name: "logins", sizes: []int{2}, spec: goal(migration.Logins), origin: origin{hasLogins: true}},
-	{name: "restart-by-rack", sizes: []int{6}, spec: migration.Spec{Goal: migration.Restart, ByRack: true}},
+	{name: "one", sizes: []int{1}, spec: goal(securing.Secure)},
+	{name: "two", sizes: []int{2}, spec: goal(securing.Secure)},
+	{name: "three", sizes: []int{3}, spec: goal(securing.Secure)},
+	{name: "six-in-two-datacenters", sizes: []int{3, 3}, spec: goal(securing.Secure), cost: 4},
+	{name: "small-datacenters", sizes: []int{2, 1}, spec: goal(securing.Secure), origin: origin{hasLogins: true}},
+	{name: "pods", sizes: []int{3}, spec: goal(securing.Secure), inPods: true},
+	{name: "by-hand", sizes: []int{2}, spec: goal(securing.Secure), byHand: true},
+	{name: "windows", sizes: []int{2}, spec: goal(securing.Secure, "01:00-01:20"), origin: origin{hasLogins: true}},
+	{name: "default-waits", sizes: []int{2}, spec: securing.Spec{Goal: securing.Secure, Quiet: 24 * time.Hour}, cost: 8},
+	{name: "mutual-tls", sizes: []int{3}, spec: goal(securing.MutualTLS, "01:00-01:20")},
+	{name: "logins", sizes: []int{2}, spec: goal(securing.Logins), origin: origin{hasLogins: true}},
+	{name: "restart-by-rack", sizes: []int{6}, spec: securing.Spec{Goal: securing.Restart, ByRack: true}},
 	{name: "by-rack", sizes: []int{9}, spec: byRack(false), seeds: []string{"n2", "n5"}, cost: 4},
 	{name: "whole-racks", sizes: []int{6, 6}, spec: byRack(true), seeds: []string{"n1", "n2", "n7"}, origin: origin{hasLogins: true}, cost: 12},
-	{name: "rack-without-data", sizes: []int{4}, racks: "Cabb", spec: goal(migration.Restart)},
-	{name: "uneven-racks", sizes: []int{7}, racks: "aaaabcc", spec: migration.Spec{Goal: migration.Restart, ByRack: true}},
-	{name: "more-replicas-than-racks", sizes: []int{7}, racks: "aabbccc", data: byDatacenter(4), spec: goal(migration.Restart)},
-	{name: "more-replicas-than-nodes", sizes: []int{3, 2}, data: byDatacenter(3, 3), spec: goal(migration.Restart)},
-	{name: "simple-strategy", sizes: []int{6}, data: simple(3), spec: goal(migration.Restart)},
-	{name: "transient-replicas", sizes: []int{3, 3}, data: transient(), spec: goal(migration.Restart)},
-	{name: "unfinalized", sizes: []int{2}, spec: goal(migration.Secure), isUnfinalized: true},
+	{name: "rack-without-data", sizes: []int{4}, racks: "Cabb", spec: goal(securing.Restart)},
+	{name: "uneven-racks", sizes: []int{7}, racks: "aaaabcc", spec: securing.Spec{Goal: securing.Restart, ByRack: true}},
+	{name: "more-replicas-than-racks", sizes: []int{7}, racks: "aabbccc", data: byDatacenter(4), spec: goal(securing.Restart)},
+	{name: "more-replicas-than-nodes", sizes: []int{3, 2}, data: byDatacenter(3, 3), spec: goal(securing.Restart)},
+	{name: "simple-strategy", sizes: []int{6}, data: simple(3), spec: goal(securing.Restart)},
+	{name: "transient-replicas", sizes: []int{3, 3}, data: transient(), spec: goal(securing.Restart)},
+	{name: "unfinalized", sizes: []int{2}, spec: goal(securing.Secure), isUnfinalized: true},
 
 	// Half-secured rings.
-	{name: "passwords", sizes: []int{3}, spec: goal(migration.Secure), origin: origin{hasLogins: true, isTranslated: true}},
+	{name: "passwords", sizes: []int{3}, spec: goal(securing.Secure), origin: origin{hasLogins: true, isTranslated: true}},
 	{name: "no-certificates", sizes: []int{3}, spec: withoutCertificates(), lacksCertificates: true,
 		origin: origin{hasLogins: true, hasRoleReplicas: true, clients: []string{"required"}, closesCQL: true}},
-	{name: "change-of-goal", sizes: []int{2}, spec: goal(migration.Secure), lacksCertificates: true},
-	{name: "links-between-datacenters", sizes: []int{2, 1}, spec: goal(migration.Secure), origin: origin{links: "dc", isTranslated: true}},
-	{name: "links-between-racks", sizes: []int{3}, racks: "aab", spec: goal(migration.Secure),
+	{name: "change-of-goal", sizes: []int{2}, spec: goal(securing.Secure), lacksCertificates: true},
+	{name: "links-between-datacenters", sizes: []int{2, 1}, spec: goal(securing.Secure), origin: origin{links: "dc", isTranslated: true}},
+	{name: "links-between-racks", sizes: []int{3}, racks: "aab", spec: goal(securing.Secure),
 		origin: origin{links: "rack", clients: []string{"optional"}}},
-	{name: "all-links", sizes: []int{2}, spec: goal(migration.Secure), origin: origin{links: "all", clients: []string{"required"}, closesCQL: true}},
-	{name: "nodes-that-differ", sizes: []int{3}, spec: goal(migration.Secure), origin: origin{hasLogins: true, clients: []string{"optional", "off"}}},
+	{name: "all-links", sizes: []int{2}, spec: goal(securing.Secure), origin: origin{links: "all", clients: []string{"required"}, closesCQL: true}},
+	{name: "nodes-that-differ", sizes: []int{3}, spec: goal(securing.Secure), origin: origin{hasLogins: true, clients: []string{"optional", "off"}}},
 }
 
 func mishapsOf(r run) []mishap {

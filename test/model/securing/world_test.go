@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -43,7 +43,7 @@ type world struct {
 	dir string
 
 	csm        *resttest.World
-	migrations migration.Migrations
+	migrations securing.Migrations
 	cluster    string
 	hasLeader  bool
 	// watched is the log index at which the leader last decided.
@@ -115,7 +115,7 @@ func newWorld(t testing.TB, csm *resttest.World, r run) *world {
 
 	const day = 24 * time.Hour
 	csm.Log.Clock.Advance(day - w.now().Sub(statetest.Start)%day)
-	w.migrations = migration.Migrations{Store: csm.Log.Store, Log: csm.Log, Clock: csm.Log.Clock, ReadRoles: w.readRoles}
+	w.migrations = securing.Migrations{Store: csm.Log.Store, Log: csm.Log, Clock: csm.Log.Clock, ReadRoles: w.readRoles}
 	w.cluster = csm.Cluster(fmt.Sprint("ring-", csm.Log.Store.Applied()))
 
 	t.Cleanup(func() {
@@ -137,7 +137,7 @@ func (w *world) buildRing() {
 	w.addClient(application)
 
 	// Only securing gives the agents a login.
-	w.isReplicated, w.agentsHaveLogin = w.hasRoleReplicas, w.run.spec.Goal != migration.Secure
+	w.isReplicated, w.agentsHaveLogin = w.hasRoleReplicas, w.run.spec.Goal != securing.Secure
 
 	for datacenter, size := range w.sizes {
 		for i := range size {

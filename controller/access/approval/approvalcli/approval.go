@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns csm approval.
@@ -53,7 +53,7 @@ func list(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "APPROVAL"}, {Name: "TENANT"}, {Name: "STATE", Style: cli.StateStyle},
+		t := &term.Table{Columns: []term.Column{{Name: "APPROVAL"}, {Name: "TENANT"}, {Name: "STATE", Style: cli.StateStyle},
 			{Name: "ACTION"}, {Name: "REQUESTER"}, {Name: "REQUESTED"}, {Name: "EXPIRES"}, {Name: "REASON"}}}
 		for _, v := range items {
 			expires := ""
@@ -63,7 +63,7 @@ func list(a *cli.App) *cobra.Command {
 			t.Add(resource.Last(v.Name), resource.Segment(v.Name, "tenants"), v.State, v.Action, v.Requester, s.Ago(v.CreateTime),
 				expires, v.Reason)
 		}
-		out := ui.View{Object: doc, Items: raws, Table: t}
+		out := term.View{Object: doc, Items: raws, Table: t}
 		if limit > 0 && len(items) == limit {
 			out.Note = "there may be more; --limit 0 shows all"
 		}
@@ -85,8 +85,8 @@ func get(a *cli.App) *cobra.Command {
 	})
 }
 
-func approvalView(s *cli.Session, v api.Approval) ui.View {
-	var p ui.Pairs
+func approvalView(s *cli.Session, v api.Approval) term.View {
+	var p term.Pairs
 	p.Add("approval", "%s", v.Name)
 	p.Add("state", "%s", v.State)
 	p.Add("requested", "%s", s.At(v.CreateTime)+" by "+v.Requester)
@@ -94,7 +94,7 @@ func approvalView(s *cli.Session, v api.Approval) ui.View {
 	p.Add("request", "%s", v.Plan.Verb+" "+v.Plan.Name)
 	lines := make([]string, len(v.Plan.Effects))
 	for i, effect := range v.Plan.Effects {
-		lines[i] = ui.OneLine(effect) // a requester's text must not pass for another line of the plan
+		lines[i] = term.OneLine(effect) // a requester's text must not pass for another line of the plan
 	}
 	p.Add("effects", "%s", strings.Join(lines, "\n"))
 	p.Add("first approver", "%s", v.FirstApprover)
@@ -106,7 +106,7 @@ func approvalView(s *cli.Session, v api.Approval) ui.View {
 		p.Add("expires", "%s", s.At(v.ExpireTime))
 	}
 	p.Add("result", "%s", v.Result)
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func decide(a *cli.App, verb string, request func(string, api.ApprovalDecision) op.Request[api.Approval], c *cobra.Command) *cobra.Command {
@@ -114,15 +114,15 @@ func decide(a *cli.App, verb string, request func(string, api.ApprovalDecision) 
 	return run(a, c, func(s *cli.Session, name string) error {
 		r := request(name, api.ApprovalDecision{Reason: s.Reason})
 		if verb != "approve" {
-			return cli.PrintSend(s, r, func(_ *cli.Session, v api.Approval) ui.View {
-				return ui.View{Text: fmt.Sprintf("%s is %s\n", resource.Last(name), v.State)}
+			return cli.PrintSend(s, r, func(_ *cli.Session, v api.Approval) term.View {
+				return term.View{Text: fmt.Sprintf("%s is %s\n", resource.Last(name), v.State)}
 			})
 		}
-		return cli.PrintConfirmed(s, r, func(s *cli.Session, v api.Approval) ui.View {
+		return cli.PrintConfirmed(s, r, func(s *cli.Session, v api.Approval) term.View {
 			if v.State == "pending" {
-				return ui.View{Text: resource.Last(name) + " has your approval, and waits for one more approver\n"}
+				return term.View{Text: resource.Last(name) + " has your approval, and waits for one more approver\n"}
 			}
-			return ui.View{Prose: true, Text: fmt.Sprintf("%s is approved: %s can %s %s until %s\n",
+			return term.View{Prose: true, Text: fmt.Sprintf("%s is approved: %s can %s %s until %s\n",
 				resource.Last(name), v.Requester, v.Plan.Verb,
 				v.Plan.Name, s.At(v.ExpireTime))}
 		})

@@ -10,11 +10,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func fetch(a *cli.App) *cobra.Command {
@@ -45,7 +45,7 @@ func fetch(a *cli.App) *cobra.Command {
 			if len(raw) == 0 {
 				result = map[string]string{"name": name, "state": "used"}
 			}
-			return s.Print(ui.View{Object: result, Text: "done: " + v.Plan.Verb + " " + v.Plan.Name + "\n" + downloadHint(v, raw)})
+			return s.Print(term.View{Object: result, Text: "done: " + v.Plan.Verb + " " + v.Plan.Name + "\n" + downloadHint(v, raw)})
 		}
 		return writeCertificate(s, raw, &file)
 	})
@@ -97,7 +97,7 @@ func writeCertificate(s *cli.Session, raw json.RawMessage, file *cli.StoreFile) 
 		s.Say("the private key waits: csm certificate take-key %s --out FILE", finger)
 	}
 	if file.Out == "" && file.Format == "" {
-		return s.Print(ui.View{Object: raw, Text: issued.Chain})
+		return s.Print(term.View{Object: raw, Text: issued.Chain})
 	}
 	certs, err := certificate.DecodePEM([]byte(issued.Chain))
 	if err == nil {
@@ -110,5 +110,5 @@ func writeCertificate(s *cli.Session, raw json.RawMessage, file *cli.StoreFile) 
 	if file.Out == "" {
 		return nil
 	}
-	return s.Print(ui.View{Object: raw, Text: "issued " + finger + "\n"})
+	return s.Print(term.View{Object: raw, Text: "issued " + finger + "\n"})
 }

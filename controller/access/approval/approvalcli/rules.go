@@ -9,17 +9,17 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
-func rulesView(_ *cli.Session, v api.ApprovalRules) ui.View {
-	var p ui.Pairs
+func rulesView(_ *cli.Session, v api.ApprovalRules) term.View {
+	var p term.Pairs
 	p.Add("actions", "%s", cli.Pick(strings.Join(v.Actions, ", "), "none"))
 	p.Add("templates", "%s", cli.Pick(strings.Join(v.Templates, ", "), "none"))
 	p.Add("approvers", "%d", max(v.Approvers, 1))
 	p.Add("expire after", "%s", v.ExpireAfter)
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func showRules(a *cli.App) *cobra.Command {

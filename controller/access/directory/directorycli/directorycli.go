@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const collection = "system/identityProviders"
@@ -33,15 +33,15 @@ func list(a *cli.App) *cobra.Command {
 	})
 }
 
-func providersView(s *cli.Session, all []api.IdentityProvider) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NAME"}, {Name: "KIND"}, {Name: "SERVER"}, {Name: "STATE", Style: cli.StateStyle},
+func providersView(s *cli.Session, all []api.IdentityProvider) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "NAME"}, {Name: "KIND"}, {Name: "SERVER"}, {Name: "STATE", Style: cli.StateStyle},
 		{Name: "PROBLEM"}, {Name: "CHECKED", Wide: true}, {Name: "CONTROLLER", Wide: true}}}
 	for _, p := range all {
 		for _, c := range p.Checks {
 			t.Add(resource.Last(p.Name), p.Kind, c.Subject, c.State, c.Problem, s.At(c.Time), p.Controller)
 		}
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func test(a *cli.App) *cobra.Command {
@@ -62,7 +62,7 @@ func test(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.Print(ui.View{Object: raw, Pairs: describe(p)}); err != nil {
+		if err := s.Print(term.View{Object: raw, Pairs: describe(p)}); err != nil {
 			return err
 		}
 		for _, c := range p.Checks {
@@ -75,7 +75,7 @@ func test(a *cli.App) *cobra.Command {
 	})
 }
 
-func describe(p api.IdentityProvider) (out ui.Pairs) {
+func describe(p api.IdentityProvider) (out term.Pairs) {
 	out.Add("controller", "%s", p.Controller)
 	for _, c := range p.Checks {
 		if c.Problem == "" {

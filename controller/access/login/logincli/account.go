@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Account returns the `csm account` command.
@@ -71,7 +71,7 @@ func addTOTP(s *cli.Session, label string) error {
 	if s.Color(s.Err) {
 		fmt.Fprintf(s.Err, "Scan this code with your authenticator app:\n%s", drawQR(key.URI))
 	}
-	fmt.Fprintf(s.Err, "Key for your authenticator app: %s\nAs a URI: %s\n", key.Secret, ui.OneLine(key.URI))
+	fmt.Fprintf(s.Err, "Key for your authenticator app: %s\nAs a URI: %s\n", key.Secret, term.OneLine(key.URI))
 	for {
 		code, err := ask(s, "Code of your authenticator app", false)
 		if err != nil {
@@ -90,7 +90,7 @@ func addTOTP(s *cli.Session, label string) error {
 
 func printCodes(s *cli.Session, c api.RecoveryCodes) error {
 	s.Say("Store these recovery codes safely. Each replaces your second factor once, and they are not shown again.")
-	return s.Print(ui.View{Object: c, Text: strings.Join(c.RecoveryCodes, "\n") + "\n"})
+	return s.Print(term.View{Object: c, Text: strings.Join(c.RecoveryCodes, "\n") + "\n"})
 }
 
 // drawQR returns a QR code with two rows of modules in each line. It sets its own colours, because scanners need dark
@@ -126,9 +126,9 @@ func mfaList(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		v := ui.View{Object: append([]api.Factor{}, u.Factors...), Items: []any{},
+		v := term.View{Object: append([]api.Factor{}, u.Factors...), Items: []any{},
 			Name: func(f any) string { return f.(api.Factor).ID },
-			Table: &ui.Table{Columns: []ui.Column{{Name: "ID"}, {Name: "KIND"}, {Name: "LABEL"}, {Name: "ADDED"},
+			Table: &term.Table{Columns: []term.Column{{Name: "ID"}, {Name: "KIND"}, {Name: "LABEL"}, {Name: "ADDED"},
 				{Name: "LAST USED"}}},
 			Note: fmt.Sprintf("%d recovery codes are left", u.RecoveryCodesLeft)}
 		for _, f := range u.Factors {

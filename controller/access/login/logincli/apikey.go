@@ -8,9 +8,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // APIKey returns the `csm user apikey` command.
@@ -53,13 +53,13 @@ func apiKeyCreate(a *cli.App) *cobra.Command {
 	})
 }
 
-func newKeyView(s *cli.Session, k api.APIKey) ui.View {
+func newKeyView(s *cli.Session, k api.APIKey) term.View {
 	life := "expires " + s.At(k.ExpireTime)
 	if k.Renews {
 		life = "lasts while it is in use"
 	}
 	s.Say("created the API key %s, which %s; it is not shown again", resource.Last(k.Name), life)
-	return ui.View{Text: k.Key + "\n"}
+	return term.View{Text: k.Key + "\n"}
 }
 
 func apiKeyList(a *cli.App) *cobra.Command {
@@ -67,7 +67,7 @@ func apiKeyList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List your API keys, or those of other users", Args: cobra.NoArgs,
 		Long: "The time of last use is accurate to an hour.", Example: "  csm user apikey list\n  csm user apikey list --all"}
 	o.addFlags(c)
-	columns := []ui.Column{{Name: "ID"}, {Name: "LABEL"}, {Name: "USER"}, {Name: "STATE", Style: cli.StateStyle},
+	columns := []term.Column{{Name: "ID"}, {Name: "LABEL"}, {Name: "USER"}, {Name: "STATE", Style: cli.StateStyle},
 		{Name: "EXPIRES"}, {Name: "LAST USED"}, {Name: "LIMITS"}, {Name: "CREATED", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		r := listOf(s, o, op.ListOwnAPIKeys, op.ListUserAPIKeys, op.ListAPIKeys)

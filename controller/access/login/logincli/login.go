@@ -15,8 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 type loginFlags struct {
@@ -63,7 +63,7 @@ func Login(a *cli.App) *cobra.Command {
 		if err := f.meetRequirements(s, res.Required); err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: map[string]any{"name": res.User, "username": res.Username, "source": res.Source,
+		return s.Print(term.View{Object: map[string]any{"name": res.User, "username": res.Username, "source": res.Source,
 			"sessionExpireTime": res.SessionExpireTime},
 			Text: fmt.Sprintf("logged in as %s\n", qualified(res.Source, res.Username))})
 	}
@@ -82,7 +82,7 @@ func qualified(source, name string) string {
 	if source != username.Local {
 		name = source + "/" + name
 	}
-	return ui.OneLine(name)
+	return term.OneLine(name)
 }
 
 func (f *loginFlags) firstFactor(s *cli.Session, name string) (res api.LoginResult, err error) {
@@ -181,7 +181,7 @@ func deviceLogin(s *cli.Session, provider string) (api.LoginResult, error) {
 		return api.LoginResult{}, err
 	}
 	fmt.Fprintf(s.Err, "Open %s on any device, and confirm the code %s\n",
-		ui.OneLine(cli.Pick(device.VerificationURIComplete, device.VerificationURI)), ui.OneLine(device.UserCode))
+		term.OneLine(cli.Pick(device.VerificationURIComplete, device.VerificationURI)), term.OneLine(device.UserCode))
 	ctx, cancel := context.WithTimeout(s.Cmd.Context(), time.Duration(device.ExpiresIn)*time.Second)
 	defer cancel()
 	const slowDown = 5 * time.Second
@@ -196,7 +196,7 @@ func deviceLogin(s *cli.Session, provider string) (api.LoginResult, error) {
 		}
 	}
 	if s.Cmd.Context().Err() != nil {
-		return api.LoginResult{}, ui.Exit(ui.ExitInterrupted)
+		return api.LoginResult{}, term.Exit(term.ExitInterrupted)
 	}
 	return api.LoginResult{}, fault.New(fault.Unauthenticated, "device-code-expired", "the code was not confirmed in time").
 		Do("run `csm login` again")

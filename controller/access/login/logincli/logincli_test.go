@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const secret = "tulip gravel moon tax"
@@ -66,10 +66,10 @@ func (s shell) run(want int, stdin string, args ...string) (out, errs string) {
 	s.t.Helper()
 	var o, e bytes.Buffer
 	root := commands.Root()
-	g := ui.Of(root)
+	g := term.Of(root)
 	g.In, g.Out, g.Err, g.Now, g.Env = strings.NewReader(stdin), &o, &e, s.w.Log.Clock.Now,
 		func(k string) string { return s.env[k] }
-	if code := ui.Run(s.t.Context(), root, args); code != want {
+	if code := term.Run(s.t.Context(), root, args); code != want {
 		s.t.Errorf("csm %s: exit code %d, want %d\n%s%s", strings.Join(args, " "), code, want, &o, &e)
 	}
 	return o.String(), e.String()
@@ -141,9 +141,9 @@ func TestAWatchOutlivesItsTokenAndEndsWithItsSession(t *testing.T) {
 	admin := newAdmin(t, false)
 	bob, printed, exit := admin.bob(), make(lines, 1000), make(chan int, 1)
 	root := commands.Root()
-	g := ui.Of(root)
+	g := term.Of(root)
 	g.Out, g.Err, g.Now, g.Env = printed, printed, bob.w.Log.Clock.Now, func(k string) string { return bob.env[k] }
-	go func() { exit <- ui.Run(t.Context(), root, []string{"get", "tenants/default/clusters", "-w", "-v"}) }()
+	go func() { exit <- term.Run(t.Context(), root, []string{"get", "tenants/default/clusters", "-w", "-v"}) }()
 	await := func(text string) {
 		for line := ""; !strings.Contains(line, text); {
 			select {

@@ -8,19 +8,19 @@ import (
 	"os"
 	"strings"
 
-	"golang.org/x/term"
+	xterm "golang.org/x/term"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
 // maxLine limits a line of input, in bytes.
 const maxLine = 4096
 
-func interactive(s *cli.Session) bool { return ui.Terminal(s.In) }
+func interactive(s *cli.Session) bool { return term.Terminal(s.In) }
 
 // ask reads one line of stdin. On a terminal it first shows the prompt, and hides a secret while it is typed.
 func ask(s *cli.Session, prompt string, secret bool) (string, error) {
@@ -28,14 +28,14 @@ func ask(s *cli.Session, prompt string, secret bool) (string, error) {
 	if interactive(s) {
 		read = func() (string, error) { return readLine(s.In) }
 		if fd := int(s.In.(*os.File).Fd()); secret {
-			before, err := term.GetState(fd)
+			before, err := xterm.GetState(fd)
 			if err != nil {
 				return "", err
 			}
 			defer fmt.Fprintln(s.Err)
-			defer term.Restore(fd, before) // also after Ctrl-C, when the read never returns
+			defer xterm.Restore(fd, before) // also after Ctrl-C, when the read never returns
 			read = func() (string, error) {
-				b, err := term.ReadPassword(fd)
+				b, err := xterm.ReadPassword(fd)
 				return string(b), err
 			}
 		}
@@ -57,7 +57,7 @@ func ask(s *cli.Session, prompt string, secret bool) (string, error) {
 			return "", fault.Wrap(err, fault.Invalid, "no-input", "stdin cannot be read")
 		}
 	case <-s.Cmd.Context().Done():
-		return "", ui.Exit(ui.ExitInterrupted)
+		return "", term.Exit(term.ExitInterrupted)
 	}
 	if line = strings.TrimSuffix(line, "\r"); line == "" {
 		return "", fault.New(fault.Invalid, "no-input", "no %s was given", strings.ToLower(prompt)).
@@ -66,7 +66,7 @@ func ask(s *cli.Session, prompt string, secret bool) (string, error) {
 	return line, nil
 }
 
-// readLine reads from a terminal. It stops at the line break, because term.ReadPassword may read the next line.
+// readLine reads from a terminal. It stops at the line break, because xterm.ReadPassword may read the next line.
 func readLine(in io.Reader) (string, error) {
 	var line []byte
 	for b := make([]byte, 1); len(line) < maxLine; line = append(line, b[0]) {
@@ -112,7 +112,7 @@ func askNewPassword(s *cli.Session, fromStdin bool, use func(password string) er
 func retry(s *cli.Session, err error, reasons ...string) bool {
 	for _, reason := range reasons {
 		if f := fault.From(err); interactive(s) && fault.HasReason(err, reason) {
-			fmt.Fprintf(s.Err, "%s; %s\n", ui.OneLine(f.Message), ui.OneLine(f.Remedy))
+			fmt.Fprintf(s.Err, "%s; %s\n", term.OneLine(f.Message), term.OneLine(f.Remedy))
 			return true
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Session returns the `csm user session` command.
@@ -63,7 +63,7 @@ func sessionList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List your sessions, or those of other users", Args: cobra.NoArgs,
 		Example: "  csm user session list\n  csm user session list --user ada\n  csm user session list --all"}
 	o.addFlags(c)
-	columns := []ui.Column{{Name: "SESSION"}, {Name: "USER"}, {Name: "METHOD"}, {Name: "MFA"}, {Name: "ADDRESS"},
+	columns := []term.Column{{Name: "SESSION"}, {Name: "USER"}, {Name: "METHOD"}, {Name: "MFA"}, {Name: "ADDRESS"},
 		{Name: "LOGIN"}, {Name: "REFRESHED"}, {Name: "CURRENT"}, {Name: "EXPIRES", Wide: true}, {Name: "CLIENT", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		r := listOf(s, o, op.ListOwnSessions, op.ListUserSessions, op.ListSessions)
@@ -88,7 +88,7 @@ func keyList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "keys", Short: "List the keys that sign access tokens", Args: cobra.NoArgs,
 		Example: "  csm user session keys",
 		Long:    "The leader creates the key, and replaces it every 30 days."}
-	columns := []ui.Column{{Name: "KEY"}, {Name: "STATE"}, {Name: "CREATED"}, {Name: "ACCEPTED UNTIL"}}
+	columns := []term.Column{{Name: "KEY"}, {Name: "STATE"}, {Name: "CREATED"}, {Name: "ACCEPTED UNTIL"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListSigningKeys(), columns, func(k api.SigningKey) []string {
 			return []string{resource.Last(k.Name), k.State, s.Ago(k.CreateTime), s.At(k.RetireTime)}

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const users = "system/users"
@@ -71,15 +71,15 @@ func agoOrNever(s *cli.Session, t time.Time) string {
 	return s.Ago(t)
 }
 
-func usersView(s *cli.Session, all []api.User) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "USER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "MFA"},
+func usersView(s *cli.Session, all []api.User) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "USER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "MFA"},
 		{Name: "LAST LOGIN"},
 		{Name: "DISPLAY NAME"}, {Name: "EMAIL", Wide: true}, {Name: "SUBJECT", Wide: true}, {Name: "CREATED", Wide: true}}}
 	for _, u := range all {
 		t.Add(qualified(u.Source, u.Username), u.State, cli.YesNo(u.MFA), agoOrNever(s, u.LastLoginTime), u.DisplayName, u.Email,
 			u.Subject, s.Ago(u.CreateTime))
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func userList(a *cli.App) *cobra.Command {
@@ -88,8 +88,8 @@ func userList(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, _ []string) error { return cli.PrintItems(s, op.ListUsers(), 0, usersView) })
 }
 
-func userView(s *cli.Session, u api.User) ui.View {
-	var p ui.Pairs
+func userView(s *cli.Session, u api.User) term.View {
+	var p term.Pairs
 	p.Add("user", "%s", qualified(u.Source, u.Username))
 	p.Add("subject", "%s", u.Subject)
 	p.Add("display name", "%s", u.DisplayName)
@@ -132,12 +132,12 @@ func userView(s *cli.Session, u api.User) ui.View {
 	for _, secret := range u.Secrets {
 		p.Add("has seen", "%s\nrun: %s", secret.Label, secret.Command)
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 // changedUser says the message with the user's name, and shows the user.
 func changedUser(message string) cli.Viewer[api.User] {
-	return func(s *cli.Session, u api.User) ui.View {
+	return func(s *cli.Session, u api.User) term.View {
 		s.Say(message, qualified(u.Source, u.Username))
 		return usersView(s, []api.User{u})
 	}
@@ -219,7 +219,7 @@ func userDisable(a *cli.App) *cobra.Command {
 			request = op.DisableAccountUser(name)
 		}
 
-		return send(s, request, func(s *cli.Session, u api.User) ui.View {
+		return send(s, request, func(s *cli.Session, u api.User) term.View {
 			view := changedUser("disabled %s")(s, u)
 			for _, account := range u.SamePerson {
 				if slices.Contains(u.EndedAccounts, account) {
@@ -258,9 +258,9 @@ func userLink(a *cli.App) *cobra.Command {
 	c.Flags().Var(&ttl, "ttl", "lifetime of the link, 7d at most (default 1h)")
 	return onUser(a, c, func(s *cli.Session, name string) error {
 		r := op.CreateLoginLink(name, api.CreateLoginLinkRequest{TTL: ttl.String()})
-		return cli.PrintSend(s, r, func(s *cli.Session, link api.LoginLink) ui.View {
+		return cli.PrintSend(s, r, func(s *cli.Session, link api.LoginLink) term.View {
 			s.Say("this link works once, until %s", s.At(link.ExpireTime))
-			return ui.View{Text: link.URL + "\n", Name: func(any) string { return link.URL }}
+			return term.View{Text: link.URL + "\n", Name: func(any) string { return link.URL }}
 		})
 	})
 }

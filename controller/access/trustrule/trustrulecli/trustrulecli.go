@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm access trust-rule` command.
@@ -40,12 +40,12 @@ func roles(r api.TrustRule) string {
 	return cli.Pick(strings.Join(all, ", "), "none")
 }
 
-func ruleView(s *cli.Session, r api.TrustRule) ui.View {
+func ruleView(s *cli.Session, r api.TrustRule) term.View {
 	keys := "fetched from the issuer"
 	if r.JWKS != "" {
 		keys = "stored in the rule"
 	}
-	var p ui.Pairs
+	var p term.Pairs
 	p.Add("subject", "%s", r.Subject)
 	p.Add("issuer", "%s", r.Issuer)
 	p.Add("keys", "%s", keys)
@@ -58,7 +58,7 @@ func ruleView(s *cli.Session, r api.TrustRule) ui.View {
 	if !r.ExpireTime.IsZero() {
 		p.Add("expires", "%s", s.At(r.ExpireTime))
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func get(a *cli.App) *cobra.Command {
@@ -68,7 +68,7 @@ func get(a *cli.App) *cobra.Command {
 
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List trust rules", Args: cobra.NoArgs, Example: "  csm access trust-rule list"}
-	columns := []ui.Column{{Name: "NAME"}, {Name: "ISSUER"}, {Name: "CLAIMS"}, {Name: "ROLES"}, {Name: "AUDIENCE", Wide: true}}
+	columns := []term.Column{{Name: "NAME"}, {Name: "ISSUER"}, {Name: "CLAIMS"}, {Name: "ROLES"}, {Name: "AUDIENCE", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListTrustRules(s.TenantName()), columns, func(r api.TrustRule) []string {
 			return []string{resource.Last(r.Name), r.Issuer, strings.Join(claims(r), ", "), roles(r), r.Audience}
@@ -105,7 +105,7 @@ func login(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: raw, Text: accessToken + "\n"})
+		return s.Print(term.View{Object: raw, Text: accessToken + "\n"})
 	}
 	return c
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -23,13 +23,13 @@ import (
 type medusaNode struct {
 	*fixture
 	agent   *resttest.Agent
-	secured migration.Secured
+	secured securing.Secured
 	request agentv1.GetMedusaFilesRequest
 }
 
 func newMedusaNode(t *testing.T) *medusaNode {
-	n := &medusaNode{fixture: newFixture(t), secured: migration.Secured{HasRoles: true, HasLogins: true}}
-	n.service.ReadSecured = func(context.Context, state.Querier, string) (migration.Secured, error) { return n.secured, nil }
+	n := &medusaNode{fixture: newFixture(t), secured: securing.Secured{HasRoles: true, HasLogins: true}}
+	n.service.ReadSecured = func(context.Context, state.Querier, string) (securing.Secured, error) { return n.secured, nil }
 
 	n.agent = n.world.Join(n.cluster, "n2")
 	n.agent.Instance.HasMedusa = true

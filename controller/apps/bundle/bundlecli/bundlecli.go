@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm bundle` command.
@@ -40,7 +40,7 @@ func list(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&app, "app", "", "only the bundles of this application")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		query := op.ListBundlesQuery{Application: resource.Last(app), Cluster: cli.Given(s, "cluster", resource.Last(s.Target.Cluster), "")}
-		columns := []ui.Column{{Name: "BUNDLE"}, {Name: "TENANT", Wide: s.Target.Tenant != "-"}, {Name: "APPLICATION"},
+		columns := []term.Column{{Name: "BUNDLE"}, {Name: "TENANT", Wide: s.Target.Tenant != "-"}, {Name: "APPLICATION"},
 			{Name: "CLUSTER"}, {Name: "STATE"}, {Name: "VERSION", Right: true}, {Name: "EXPIRES"}, {Name: "LAST USE"},
 			{Name: "OWNER", Wide: true}, {Name: "ROLES", Wide: true}}
 		return cli.PrintList(s, op.ListBundles(s.TenantName(), query), columns, func(b api.Bundle) []string {
@@ -70,9 +70,9 @@ func stateText(b api.Bundle) string {
 
 func lastUse(s *cli.Session, t time.Time) string { return cmp.Or(s.Ago(t), "not seen") }
 
-func bundleView(s *cli.Session, b api.Bundle) ui.View {
+func bundleView(s *cli.Session, b api.Bundle) term.View {
 	s.Warn(b.Warnings)
-	var p ui.Pairs
+	var p term.Pairs
 	if b.Next != "" {
 		p.Add("next", "%s", b.Next)
 	}
@@ -92,7 +92,7 @@ func bundleView(s *cli.Session, b api.Bundle) ui.View {
 	for _, v := range b.Versions {
 		p.Add(fmt.Sprintf("version %d", v.Number), "%s", describeVersion(s, v))
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func describeVersion(s *cli.Session, v api.BundleVersion) string {

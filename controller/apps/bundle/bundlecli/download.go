@@ -12,10 +12,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // output is the file that a bundle is saved in.
@@ -100,12 +100,12 @@ func link(a *cli.App) *cobra.Command {
 }
 
 func printLink(s *cli.Session, name, lifetime string) error {
-	return cli.PrintSend(s, op.LinkBundle(name, api.LinkBundleBody{Lifetime: lifetime}), func(s *cli.Session, l api.BundleLink) ui.View {
+	return cli.PrintSend(s, op.LinkBundle(name, api.LinkBundleBody{Lifetime: lifetime}), func(s *cli.Session, l api.BundleLink) term.View {
 		server := strings.TrimSuffix(s.Target.Servers[0], "/")
 		if !strings.Contains(server, "://") {
 			server = "https://" + server
 		}
 		s.Say("this link downloads the bundle %s once, until %s", resource.Last(name), s.At(l.ExpireTime))
-		return ui.View{Text: server + l.Path + "\n"}
+		return term.View{Text: server + l.Path + "\n"}
 	})
 }

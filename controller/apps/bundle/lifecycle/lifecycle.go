@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -48,8 +48,8 @@ type Service struct {
 	// GatewayProblem says why drivers cannot connect through a gateway, or returns "".
 	GatewayProblem func(context.Context, gateway.Gateway) (string, error)
 	Ledger         ledger.Ledger
-	// ReadSecured is migration.ReadSecured.
-	ReadSecured func(ctx context.Context, q state.Querier, cluster string) (migration.Secured, error)
+	// ReadSecured is securing.ReadSecured.
+	ReadSecured func(ctx context.Context, q state.Querier, cluster string) (securing.Secured, error)
 }
 
 // Get returns one bundle.

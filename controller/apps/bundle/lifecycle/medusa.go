@@ -16,8 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -49,7 +49,7 @@ type medusaTerms struct {
 	authority string
 	// anchors are SHA-256 sums in hex.
 	anchors   []string
-	securing  migration.Secured
+	securing  securing.Secured
 	departure trust.Departure
 }
 
@@ -291,7 +291,7 @@ func (s *Service) revokeEnded(ctx context.Context, b bundle.Bundle, ends []remov
 
 // whyUnused returns "" for a node that cannot tell, such as one whose agent cannot read medusa.ini now.
 func whyUnused(n registry.NodeFacts, age time.Duration) string {
-	if n.State != record.Active && n.State != record.Suspended {
+	if n.State != fleetdb.Active && n.State != fleetdb.Suspended {
 		return "its node was removed, or its agent was revoked"
 	}
 

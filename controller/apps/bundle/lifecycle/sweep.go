@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -40,7 +40,7 @@ func (s *Service) Sweep(ctx context.Context) error {
 	}
 	ending, err := state.Read(ctx, s.Store, bundle.ListEnding)
 	for _, b := range ending {
-		if !duty.Covers(ctx, b.Name) {
+		if !tenantscope.Covers(ctx, b.Name) {
 			continue
 		}
 		for _, v := range b.Versions {

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/firstroles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -19,7 +19,7 @@ const administer = "database:administer"
 
 // LoginChanges is the body of a request that brings a superuser's password.
 type LoginChanges struct {
-	Superuser migration.RingLogin `json:"superuser" doc:"with its present password"`
+	Superuser securing.RingLogin `json:"superuser" doc:"with its present password"`
 	firstroles.LoginChanges
 }
 
@@ -28,7 +28,7 @@ type OwnLoginChanges firstroles.LoginChanges
 
 // Redacted implements rest.Redactor.
 func (c OwnLoginChanges) Redacted() any {
-	namesOf := func(logins []migration.RingLogin) []string {
+	namesOf := func(logins []securing.RingLogin) []string {
 		names := []string{}
 		for _, l := range logins {
 			names = append(names, l.Role)

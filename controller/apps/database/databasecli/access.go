@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func access(a *cli.App) *cobra.Command {
@@ -47,8 +47,8 @@ func requestAccess(a *cli.App) *cobra.Command {
 	})
 }
 
-func accessView(s *cli.Session, r api.AccessRequest) ui.View {
-	var p ui.Pairs
+func accessView(s *cli.Session, r api.AccessRequest) term.View {
+	var p term.Pairs
 	p.Add("Request", "%s", resource.Last(r.Name))
 	p.Add("Requester", "%s", r.Requester)
 	p.Add("Role", "%s", r.Role)
@@ -57,7 +57,7 @@ func accessView(s *cli.Session, r api.AccessRequest) ui.View {
 	p.Add("Login role", "%s", r.LoginRole)
 	addProgress(s, &p, api.DatabaseRole{State: r.State, Problem: r.Problem, Drift: r.Drift, EndReason: r.EndReason, Proofs: r.Proofs,
 		CreateTime: r.CreateTime, LastUseTime: r.LastUseTime, ExpireTime: r.ExpireTime, EndTime: r.EndTime})
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func listAccess(a *cli.App) *cobra.Command {
@@ -69,12 +69,12 @@ func listAccess(a *cli.App) *cobra.Command {
 			return err
 		}
 		slices.SortFunc(all, func(a, b api.AccessRequest) int { return b.CreateTime.Compare(a.CreateTime) })
-		t := &ui.Table{Columns: []ui.Column{{Name: "ID"}, {Name: "REQUESTER"}, {Name: "ROLE"}, {Name: "STATE", Style: cli.StateStyle},
+		t := &term.Table{Columns: []term.Column{{Name: "ID"}, {Name: "REQUESTER"}, {Name: "ROLE"}, {Name: "STATE", Style: cli.StateStyle},
 			{Name: "EXPIRES"}, {Name: "LAST USE"}, {Name: "REASON"}}}
 		for _, r := range all {
 			t.Add(resource.Last(r.Name), r.Requester, r.Role, r.State, ago(s, r.ExpireTime), ago(s, r.LastUseTime), r.Reason)
 		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return s.Print(term.View{Object: doc, Items: raws, Table: t})
 	})
 }
 

@@ -7,13 +7,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/access/login/logincli"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/securingcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func connect(a *cli.App) *cobra.Command {
@@ -32,12 +32,12 @@ func connect(a *cli.App) *cobra.Command {
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) (err error) {
 		b.Authority = resource.Last(b.Authority)
 		explicit := *fromStdin || b.Superuser != ""
-		if !explicit && !(ui.Terminal(s.In) && ui.Terminal(s.Out)) {
+		if !explicit && !(term.Terminal(s.In) && term.Terminal(s.Out)) {
 			return printSetup(s, cluster, b)
 		}
 		if b.Superuser == "" { // a caller who may not read migrations gets the default
 			all, _, _, _ := cli.List(s, op.ListMigrations(cluster), 0)
-			b.Superuser = migrationcli.NewSuperuser(all)
+			b.Superuser = securingcli.NewSuperuser(all)
 		}
 		if b.Password, err = logincli.AskPassword(s, "Password of the superuser "+cmp.Or(b.Superuser, "cassandra"), *fromStdin); err == nil {
 			err = setUp(s, cluster, b)
@@ -70,10 +70,10 @@ func setUp(s *cli.Session, cluster string, b api.DatabaseSetup) error {
 
 func printSetup(s *cli.Session, cluster string, b api.DatabaseSetup) error {
 	body := api.DatabaseLogin{Role: b.Role, Authority: b.Authority, NewPassword: b.NewPassword, Keyspaces: b.Keyspaces}
-	return cli.PrintSend(s, op.ConnectDatabase(cluster, body), func(s *cli.Session, d api.Database) ui.View {
+	return cli.PrintSend(s, op.ConnectDatabase(cluster, body), func(s *cli.Session, d api.Database) term.View {
 		if len(d.Setup) == 0 {
 			s.Say("the cluster runs with AllowAllAuthenticator, so it has no roles to manage")
-			return ui.View{Text: "\n"}
+			return term.View{Text: "\n"}
 		}
 		if b.NewPassword {
 			s.Say("warning: these statements give %q a password that no person knows; CSM cannot log in until they have run", d.Role)
@@ -81,6 +81,6 @@ func printSetup(s *cli.Session, cluster string, b api.DatabaseSetup) error {
 			s.Say("warning: CSM will log in as %q; do not run these statements if that role exists for another purpose", d.Role)
 		}
 		s.Say("run these statements as a superuser, then `csm db check -c %s`", resource.Last(cluster))
-		return ui.View{Text: strings.Join(d.Setup, ";\n") + ";\n"}
+		return term.View{Text: strings.Join(d.Setup, ";\n") + ";\n"}
 	})
 }

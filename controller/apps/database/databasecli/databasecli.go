@@ -8,18 +8,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/securingcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm db` command.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("db", "Give applications and people access to Cassandra, and review it",
-		connect(a), grant(a), revoke(a), shell(a), observe(a), migrationcli.ChangePasswords(a),
+		connect(a), grant(a), revoke(a), shell(a), observe(a), securingcli.ChangePasswords(a),
 		who(a), status(a), check(a), accept(a), export(a), plan(a), apply(a), listRoles(a), access(a), review(a), disconnect(a))
 }
 
@@ -68,8 +68,8 @@ func check(a *cli.App) *cobra.Command {
 	})
 }
 
-func databaseView(_ *cli.Session, d api.Database) ui.View {
-	var p ui.Pairs
+func databaseView(_ *cli.Session, d api.Database) term.View {
+	var p term.Pairs
 	p.Add("State", "%s", d.State)
 	p.Add("CSM's role", "%s", d.Role)
 	if d.HasSuperuser {
@@ -86,7 +86,7 @@ func databaseView(_ *cli.Session, d api.Database) ui.View {
 	for _, c := range d.Conditions {
 		p.Add(c.Type, "%s", strings.TrimSuffix(c.Message+"; "+c.Remedy, "; "))
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func disconnect(a *cli.App) *cobra.Command {
@@ -99,4 +99,4 @@ func disconnect(a *cli.App) *cobra.Command {
 }
 
 // errDiffers ends a command that has printed its findings.
-var errDiffers = ui.Exit(fault.ExitCode(fault.New(fault.Differs, "differs", "")))
+var errDiffers = term.Exit(fault.ExitCode(fault.New(fault.Differs, "differs", "")))

@@ -6,7 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func export(a *cli.App) *cobra.Command {
@@ -15,11 +15,11 @@ func export(a *cli.App) *cobra.Command {
 		Example: "  csm db export -c prod-eu > roles.yaml"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
 		request := op.ExportDatabase(cluster, op.ExportDatabaseQuery{})
-		return cli.PrintGet(s, request, func(s *cli.Session, d api.ExportedRoles) ui.View {
+		return cli.PrintGet(s, request, func(s *cli.Session, d api.ExportedRoles) term.View {
 			if len(d.File) > maxFile {
 				s.Say("the file is larger than the %d KiB that apply takes; remove roles that CSM need not manage", maxFile>>10)
 			}
-			return ui.View{Text: d.File}
+			return term.View{Text: d.File}
 		})
 	})
 }

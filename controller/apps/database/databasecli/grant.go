@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // grantFlags name a role that belongs to no file, and one of its grants.
@@ -163,8 +163,8 @@ func sendRole(s *cli.Session, request op.Request[api.DatabaseRole]) error {
 		return fault.New(fault.Running, "still-running", "the role %q is still %s: %s", r.Role, r.State, cmp.Or(r.Problem, "the cluster is slow")).
 			Do("CSM keeps trying; see `csm db roles %s`", r.Role)
 	}
-	var p ui.Pairs
+	var p term.Pairs
 	p.Add("Role", "%s (%s)", r.Role, r.State)
 	addGrants(&p, r.Grants)
-	return s.PrintRaw(raw, ui.View{Pairs: p})
+	return s.PrintRaw(raw, term.View{Pairs: p})
 }

@@ -6,13 +6,13 @@ import (
 	"os/signal"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/securingcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // withPersonalLogin uses the passwords file in this folder if CSM cannot give the caller a login.
@@ -37,7 +37,7 @@ func (x cqlsh) withPersonalLogin() error {
 // fallBackToFile returns the refusal if it is a second person's, or the caller's own mistake.
 func (x cqlsh) fallBackToFile(refusal error) error {
 	f := fault.From(refusal)
-	file := migrationcli.PasswordsFile(resource.Last(x.cluster))
+	file := securingcli.PasswordsFile(resource.Last(x.cluster))
 	_, noFile := os.Stat(file)
 
 	switch f.Reason {
@@ -54,12 +54,12 @@ func (x cqlsh) fallBackToFile(refusal error) error {
 		return refusal
 	}
 
-	x.Say("trying %s, because you get no personal login: %s", file, ui.OneLine(f.Message))
+	x.Say("trying %s, because you get no personal login: %s", file, term.OneLine(f.Message))
 	return x.withSavedPassword()
 }
 
 func endPersonalLogin(s *cli.Session, login api.PersonalLogin) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Cmd.Context()), ui.DefaultTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Cmd.Context()), term.DefaultTimeout)
 	defer cancel()
 
 	ended, _, err := cli.Do(ctx, s, op.EndPersonalLogin(login.Name))
@@ -67,6 +67,6 @@ func endPersonalLogin(s *cli.Session, login api.PersonalLogin) {
 		s.Say("warning: the login lasts until %s: %v; end it with `csm db revoke --role %s -c %s`", s.At(login.ExpireTime), err,
 			login.Role, resource.Segment(login.Name, "clusters"))
 	} else if len(ended.Made) > 0 {
-		s.Say("your login ends; the roles that it created stay: %s", ui.OneLine(strings.Join(ended.Made, ", ")))
+		s.Say("your login ends; the roles that it created stay: %s", term.OneLine(strings.Join(ended.Made, ", ")))
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // maxFile leaves room for JSON's escapes within the API's limit on a request.
@@ -27,7 +27,7 @@ func asCQL(d api.DatabasePlan) string {
 	var b strings.Builder
 	comments := func(label string, lines ...string) {
 		for _, line := range lines {
-			fmt.Fprintf(&b, "-- %s%s\n", label, ui.OneLine(line))
+			fmt.Fprintf(&b, "-- %s%s\n", label, term.OneLine(line))
 		}
 	}
 	comments("warning: ", d.Warnings...)
@@ -88,7 +88,7 @@ func plan(a *cli.App) *cobra.Command {
 }
 
 func printDifference(s *cli.Session, d api.DatabasePlan, raw json.RawMessage) error {
-	if err := s.Print(ui.View{Object: raw, Text: asCQL(d)}); err != nil {
+	if err := s.Print(term.View{Object: raw, Text: asCQL(d)}); err != nil {
 		return err
 	}
 	if len(d.Needs) > 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func review(a *cli.App) *cobra.Command {
@@ -22,17 +22,17 @@ func review(a *cli.App) *cobra.Command {
 
 func reviewName(cluster, arg string) string { return cluster + "/accessReviews/" + resource.Last(arg) }
 
-func reviewsView(s *cli.Session, all []api.AccessReview) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NAME"}, {Name: "STATE"}, {Name: "DUE"}, {Name: "KEPT", Right: true},
+func reviewsView(s *cli.Session, all []api.AccessReview) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "NAME"}, {Name: "STATE"}, {Name: "DUE"}, {Name: "KEPT", Right: true},
 		{Name: "REVOKED", Right: true}, {Name: "UNDECIDED", Right: true}, {Name: "TITLE"}}}
 	for _, r := range all {
 		t.Add(resource.Last(r.Name), r.State, ago(s, r.DueTime), strconv.Itoa(r.Kept), strconv.Itoa(r.Revoked), strconv.Itoa(r.Undecided), r.Title)
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
-func itemsView(s *cli.Session, all []api.AccessReviewItem) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "ROLE"}, {Name: "SOURCE"}, {Name: "OWNER"}, {Name: "SINCE"}, {Name: "LAST USE"},
+func itemsView(s *cli.Session, all []api.AccessReviewItem) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "ROLE"}, {Name: "SOURCE"}, {Name: "OWNER"}, {Name: "SINCE"}, {Name: "LAST USE"},
 		{Name: "DECISION"}, {Name: "DECIDER", Wide: true}, {Name: "HOLDER", Wide: true}, {Name: "ACCESS"}}}
 	for _, i := range all {
 		decision := cmp.Or(i.Decision, "-")
@@ -42,7 +42,7 @@ func itemsView(s *cli.Session, all []api.AccessReviewItem) ui.View {
 		t.Add(i.Role, i.Source, cmp.Or(i.Owner, "-"), ago(s, i.SinceTime), ago(s, i.LastUseTime), decision, i.Decider, i.Holder,
 			strings.ReplaceAll(strings.Join(i.Access, "; "), `"`, ""))
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func startReview(a *cli.App) *cobra.Command {

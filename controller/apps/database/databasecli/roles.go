@@ -11,12 +11,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // addProgress adds what roles and access requests have in common.
-func addProgress(s *cli.Session, pairs *ui.Pairs, p api.DatabaseRole) {
+func addProgress(s *cli.Session, pairs *term.Pairs, p api.DatabaseRole) {
 	pairs.Add("State", "%s", p.State)
 	pairs.Add("Waits for", "%s", p.Problem)
 	pairs.Add("Access is back", "%s", p.Revived)
@@ -44,7 +44,7 @@ func listRoles(a *cli.App) *cobra.Command {
 		Long:    "ROLE is the name in Cassandra; it is shown with its drift and the proofs of its end. Ended roles stay listed for 90 days.",
 		Example: "  csm db roles -c prod-eu\n  csm db roles -c prod-eu --state ending\n  csm db roles alice@corp -c prod-eu"}
 	state := c.Flags().String("state", "", "only roles that are pending, active, ending or ended")
-	columns := []ui.Column{{Name: "ROLE"}, {Name: "SOURCE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "MEMBER OF"},
+	columns := []term.Column{{Name: "ROLE"}, {Name: "SOURCE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "MEMBER OF"},
 		{Name: "LAST USE"}, {Name: "HOLDER", Wide: true}, {Name: "OWNER", Wide: true}, {Name: "NOTE"}}
 	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
 		if len(args) > 0 {
@@ -76,7 +76,7 @@ func showRole(s *cli.Session, cluster, role string) error {
 		return err
 	}
 
-	var p ui.Pairs
+	var p term.Pairs
 	p.Add("Role", "%s", r.Role)
 	p.Add("Source", "%s", r.Source)
 	p.Add("Holder", "%s", r.Holder)
@@ -88,10 +88,10 @@ func showRole(s *cli.Session, cluster, role string) error {
 	p.Add("Data centres", "%s", strings.Join(r.Datacenters, ", "))
 	p.Add("Networks", "%s", strings.Join(r.Networks, ", "))
 	addProgress(s, &p, r)
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return s.Print(term.View{Object: raw, Pairs: p})
 }
 
-func addGrants(p *ui.Pairs, grants []api.DataGrant) {
+func addGrants(p *term.Pairs, grants []api.DataGrant) {
 	for _, g := range grants {
 		on := strings.TrimSuffix(g.Keyspace+"."+g.Table, ".")
 		if g.Function != "" {

@@ -15,15 +15,15 @@ import (
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/securingcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // shellValidity is the shortest that the controllers issue.
@@ -33,7 +33,7 @@ func (x cqlsh) withSavedPassword() error {
 	if x.Cmd.Flags().Changed("ttl") {
 		return fault.New(fault.Invalid, "usage", "--ttl cannot limit a saved password").Do("leave it out")
 	}
-	login, err := savedLogin(cmp.Or(x.passwords, migrationcli.PasswordsFile(resource.Last(x.cluster))), x.role)
+	login, err := savedLogin(cmp.Or(x.passwords, securingcli.PasswordsFile(resource.Last(x.cluster))), x.role)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (x cqlsh) runWithoutCertificate(contents bundlefile.Contents) error {
 
 // savedLogin returns a login from the file of `csm cluster secure`. An empty role means the superuser.
 func savedLogin(file, role string) (api.RingLogin, error) {
-	saved, err := migrationcli.ReadPasswords(file)
+	saved, err := securingcli.ReadPasswords(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return api.RingLogin{}, fault.New(fault.Invalid, "usage", "there is no file %s", file).
 			Do("name the file from the first `csm cluster secure` with --passwords, or ask for temporary access with --role")
@@ -142,7 +142,7 @@ func issueForShell(s *cli.Session, authority string) (crypto.Signer, api.IssuedC
 
 // revokeAfterShell keeps a certificate whose key is gone from raising an alert when it expires, and from holding a rotation.
 func revokeAfterShell(s *cli.Session, name string) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Cmd.Context()), ui.DefaultTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Cmd.Context()), term.DefaultTimeout)
 	defer cancel()
 
 	if _, _, err := cli.Do(ctx, s, op.RevokeCertificate(name, api.RevokeBody{Reason: "cessationOfOperation"})); err != nil {

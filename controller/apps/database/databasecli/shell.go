@@ -16,9 +16,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // cqlsh is one run of `csm db shell`.
@@ -124,7 +124,7 @@ func runCqlsh(s *cli.Session, program string, args []string, archive []byte, sig
 			}
 		case err := <-done:
 			if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-				return ui.Exit(max(exit.ExitCode(), 1))
+				return term.Exit(max(exit.ExitCode(), 1))
 			}
 			return err
 		}
@@ -132,7 +132,7 @@ func runCqlsh(s *cli.Session, program string, args []string, archive []byte, sig
 }
 
 func endAccess(s *cli.Session, r api.AccessRequest) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Cmd.Context()), ui.DefaultTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Cmd.Context()), term.DefaultTimeout)
 	defer cancel()
 	if _, _, err := cli.Do(ctx, s, op.RevokeAccessRequest(r.Name)); err != nil {
 		s.Say("warning: the access lasts until %s: %v; end it with `csm db access revoke %s -c %s`", s.At(r.ExpireTime), err,

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func who(a *cli.App) *cobra.Command {
@@ -42,7 +42,7 @@ func who(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.PrintRaw(raw, ui.View{Table: accessTable(s, answer)}); err != nil {
+		if err := s.PrintRaw(raw, term.View{Table: accessTable(s, answer)}); err != nil {
 			return err
 		}
 
@@ -50,7 +50,7 @@ func who(a *cli.App) *cobra.Command {
 			s.Say("unknown: CSM could not read the %s of %s: %s", u.What, u.Cluster, u.Detail)
 		}
 		if len(answer.Unknown) > 0 {
-			return ui.Exit(fault.ExitCode(fault.New(fault.Partial, "partial", "")))
+			return term.Exit(fault.ExitCode(fault.New(fault.Partial, "partial", "")))
 		}
 		return nil
 	})
@@ -75,9 +75,9 @@ func writeAccessReport(s *cli.Session, cluster string, q op.GetClusterAccessQuer
 }
 
 // accessTable gives each right a line of its own, so that none is cut off.
-func accessTable(s *cli.Session, answer api.AccessAnswer) *ui.Table {
+func accessTable(s *cli.Session, answer api.AccessAnswer) *term.Table {
 	isOneCluster := !slices.ContainsFunc(answer.Entries, func(e api.AccessLine) bool { return e.Cluster != answer.Entries[0].Cluster })
-	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER", Wide: isOneCluster}, {Name: "PORT"}, {Name: "LOGIN"}, {Name: "HOLDER"},
+	t := &term.Table{Columns: []term.Column{{Name: "CLUSTER", Wide: isOneCluster}, {Name: "PORT"}, {Name: "LOGIN"}, {Name: "HOLDER"},
 		{Name: "SESSIONS", Right: true}, {Name: "LAST LOGIN"}, {Name: "RIGHT"}}}
 
 	for _, e := range answer.Entries {

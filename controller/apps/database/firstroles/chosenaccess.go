@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
@@ -73,7 +73,7 @@ func (r *request) readCorrections(ctx context.Context) (_ []correction, err erro
 
 	var spared string
 	if r.Retire { // an earlier try may have retired it, and it must not get its login back
-		spared = tlschange.DefaultRole
+		spared = nodeconfig.DefaultRole
 	}
 	return corrections(r.actual, allowedRoles(r.actual, r.own, r.choices, recorded), spared), nil
 }
@@ -126,7 +126,7 @@ func (r *request) listUnknown(choices map[string]database.Choice, logins []strin
 		return
 	}
 
-	known := slices.Concat(r.Known, r.Created, []string{r.login.Role, tlschange.DefaultRole})
+	known := slices.Concat(r.Known, r.Created, []string{r.login.Role, nodeconfig.DefaultRole})
 	for _, l := range r.New() {
 		known = append(known, l.Role)
 	}

@@ -1,5 +1,5 @@
 // Package firstroles prepares the roles of a ring that is being secured: it replicates system_auth, writes the first roles and
-// grants, and retires the role cassandra. Package migration decides when.
+// grants, and retires the role cassandra. Package securing decides when.
 //
 // Each call reads the ring and does what is missing. On a ring that had logins, it never changes the password of a role that the ring
 // already had. On any other, only the roles that the operator has chosen keep access. It retires cassandra only in a session of
@@ -18,21 +18,21 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // Writer returns the function by which a migration works on roles.
-func Writer(db *database.Service) migration.RoleWriter {
-	write := func(ctx context.Context, work migration.RoleWork) ([]string, error) { return writer{db, work}.run(ctx) }
+func Writer(db *database.Service) securing.RoleWriter {
+	write := func(ctx context.Context, work securing.RoleWork) ([]string, error) { return writer{db, work}.run(ctx) }
 	all := &jobs{write: write, log: db.Logger, repaired: db.RepairPercent}
 	return all.await
 }
 
 type writer struct {
 	db *database.Service
-	migration.RoleWork
+	securing.RoleWork
 }
 
 // request is the work of one request in an open session. own are CSM's roles, and the first is that of the controllers.
@@ -65,7 +65,7 @@ func (w writer) run(ctx context.Context) (covered []string, err error) {
 		w.warn(fmt.Sprintf("Cassandra refuses the password that you sent for %q; `csm db change-passwords` sets a new one", w.Superuser.Role))
 		w.Superuser = nil
 	}
-	if w.Retire && cmp.Or(w.Superuser, s.login).Role == tlschange.DefaultRole {
+	if w.Retire && cmp.Or(w.Superuser, s.login).Role == nodeconfig.DefaultRole {
 		return nil, errNoSuperuser("the role cassandra cannot retire itself")
 	}
 
@@ -112,7 +112,7 @@ func (w writer) sleep(ctx context.Context, d time.Duration) error {
 // warnOfSuperusers names those that the plan could not read without a login.
 func (r *request) warnOfSuperusers() {
 	isExpected := func(name string) bool {
-		return name == r.login.Role || name == tlschange.DefaultRole || len(r.own) > 0 && roles.IsOwnRole(r.own[0].Name, name)
+		return name == r.login.Role || name == nodeconfig.DefaultRole || len(r.own) > 0 && roles.IsOwnRole(r.own[0].Name, name)
 	}
 	if others := slices.DeleteFunc(superusersOf(r.actual), isExpected); len(others) > 0 {
 		r.warn("these superusers keep their access: " + listRoles(others))
@@ -261,7 +261,7 @@ func (r *request) finish(ctx context.Context) (err error) {
 	}
 
 	// A role without a login was retired earlier, and may have kept the grants of a creator.
-	shipped := r.actual.Roles[tlschange.DefaultRole]
+	shipped := r.actual.Roles[nodeconfig.DefaultRole]
 	isRetired := !shipped.Login && !shipped.Superuser && heirOfDefaultRole(r.actual) == ""
 	if r.Retire || r.Review && isRetired {
 		if err := retire(ctx, r.conn, r.actual); err != nil {
@@ -296,9 +296,9 @@ func (r *request) becomeNewSuperuser(ctx context.Context) error {
 // retire also takes the rights, because LOGIN = false alone would leave them to open sessions. The role has all rights on
 // each keyspace and table that it has created.
 func retire(ctx context.Context, conn *ringdb.Conn, actual *roles.Ring) error {
-	shipped := actual.Roles[tlschange.DefaultRole]
-	rights := correction{role: tlschange.DefaultRole, memberOf: shipped.MemberOf, grants: actual.Permissions[tlschange.DefaultRole],
-		identities: actual.IdentitiesByRole()[tlschange.DefaultRole]}
+	shipped := actual.Roles[nodeconfig.DefaultRole]
+	rights := correction{role: nodeconfig.DefaultRole, memberOf: shipped.MemberOf, grants: actual.Permissions[nodeconfig.DefaultRole],
+		identities: actual.IdentitiesByRole()[nodeconfig.DefaultRole]}
 	isActive := shipped.Login || shipped.Superuser
 	if !isActive && len(rights.memberOf)+len(rights.grants)+len(rights.identities) == 0 {
 		return nil
@@ -316,5 +316,5 @@ func retire(ctx context.Context, conn *ringdb.Conn, actual *roles.Ring) error {
 	if err != nil {
 		return err
 	}
-	return conn.Exec(ctx, roles.SetPassword(tlschange.DefaultRole, hash)+" AND SUPERUSER = false AND LOGIN = false")
+	return conn.Exec(ctx, roles.SetPassword(nodeconfig.DefaultRole, hash)+" AND SUPERUSER = false AND LOGIN = false")
 }

@@ -7,26 +7,26 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func TestWorkOutlastsItsRequest(t *testing.T) {
 	release, runs := make(chan struct{}), 0
-	all := &jobs{write: func(ctx context.Context, _ migration.RoleWork) ([]string, error) {
+	all := &jobs{write: func(ctx context.Context, _ securing.RoleWork) ([]string, error) {
 		<-release
 		runs++
 		return nil, ctx.Err()
 	}, repaired: func(string) (int, bool) { return 37, true }}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := all.await(ended, migration.RoleWork{}); !fault.Is(err, fault.Unavailable) || !fault.HasReason(err, "auth-repairing") {
+	if _, err := all.await(ended, securing.RoleWork{}); !fault.Is(err, fault.Unavailable) || !fault.HasReason(err, "auth-repairing") {
 		t.Fatalf("first try: got %v, want a timeout with the repair's progress", err)
 	}
 
 	close(release)
 	for want := 1; want <= 2; want++ { // a result serves only one try
-		if _, err := all.await(t.Context(), migration.RoleWork{}); err != nil || runs != want {
+		if _, err := all.await(t.Context(), securing.RoleWork{}); err != nil || runs != want {
 			t.Errorf("got %d runs and error %v, want %d and none", runs, err, want)
 		}
 	}
@@ -42,7 +42,7 @@ func TestASuperuserIsCheckedAgainstItsHash(t *testing.T) {
 
 	for login, want := range map[string]bool{"dba right": false, "dba wrong": true, "shop right": true, "absent right": true} {
 		role, password, _ := strings.Cut(login, " ")
-		if got := fault.HasReason(checkSuperuser(actual, migration.RingLogin{Role: role, Password: password}), "superuser-needed"); got != want {
+		if got := fault.HasReason(checkSuperuser(actual, securing.RingLogin{Role: role, Password: password}), "superuser-needed"); got != want {
 			t.Errorf("%s: got refused %t, want %t", login, got, want)
 		}
 	}
@@ -59,8 +59,8 @@ func TestNoRoleOfTheRingIsTakenOver(t *testing.T) {
 		{"admin", "csm", "csm", "", "role-exists"},
 		{"admin", "new", "shop", "", "role-exists"},
 	} {
-		w := migration.RoleWork{KeepAccess: true, Created: strings.Fields(c.created), Covered: strings.Fields(c.created)}
-		w.Superuser, w.Applications = &migration.RingLogin{Role: c.superuser}, []migration.RingLogin{{Role: c.app}}
+		w := securing.RoleWork{KeepAccess: true, Created: strings.Fields(c.created), Covered: strings.Fields(c.created)}
+		w.Superuser, w.Applications = &securing.RingLogin{Role: c.superuser}, []securing.RingLogin{{Role: c.app}}
 		p, err := missingRows(w, actual, []database.OwnRole{{Name: c.own, PasswordHash: "hash"}}, nil)
 		var got []string
 		for _, r := range p.rows {

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -25,7 +25,7 @@ const (
 
 // jobs lets work outlast its request. A cluster has one job at a time, and a retry of the same work waits for that job.
 type jobs struct {
-	write     migration.RoleWriter
+	write     securing.RoleWriter
 	log       *slog.Logger
 	byCluster sync.Map
 	// repaired is database.Service.RepairPercent.
@@ -42,7 +42,7 @@ type job struct {
 	err               error
 }
 
-func (all *jobs) await(ctx context.Context, work migration.RoleWork) ([]string, error) {
+func (all *jobs) await(ctx context.Context, work securing.RoleWork) ([]string, error) {
 	encoded, err := json.Marshal(work)
 	if err != nil {
 		return nil, fmt.Errorf("encode the work on roles: %w", err)
@@ -67,7 +67,7 @@ func (all *jobs) await(ctx context.Context, work migration.RoleWork) ([]string, 
 }
 
 // join returns the cluster's job, and starts one if there is none. A large ring takes any time, so each retry extends the limit.
-func (all *jobs) join(ctx context.Context, digest [sha256.Size]byte, work migration.RoleWork) *job {
+func (all *jobs) join(ctx context.Context, digest [sha256.Size]byte, work securing.RoleWork) *job {
 	ctx, cancel := context.WithCancelCause(ctx)
 	own := &job{digest: digest, done: make(chan struct{}), limit: time.AfterFunc(jobLimit, func() { cancel(context.DeadlineExceeded) })}
 
@@ -104,7 +104,7 @@ func (j *job) passWarnings(warn func(string)) {
 	}
 }
 
-func (all *jobs) run(ctx context.Context, j *job, work migration.RoleWork) {
+func (all *jobs) run(ctx context.Context, j *job, work securing.RoleWork) {
 	work.Warn = func(text string) { j.warnings = append(j.warnings, text) }
 	j.err = panics.Catch(all.log, "write the first roles", func() (err error) {
 		j.covered, err = all.write(ctx, work)

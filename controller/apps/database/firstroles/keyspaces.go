@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -73,7 +73,7 @@ func hasBroadAccess(actual *roles.Ring, role string) bool {
 }
 
 // namedKeyspaces returns the keyspaces of each role. It refuses one that the ring lacks, which a typing error would give.
-func namedKeyspaces(actual *roles.Ring, all []migration.RingGrant) (map[string][]string, error) {
+func namedKeyspaces(actual *roles.Ring, all []securing.RingGrant) (map[string][]string, error) {
 	known := append(actual.ApplicationKeyspaces(), allKeyspaces, newKeyspaces)
 
 	named := map[string][]string{}

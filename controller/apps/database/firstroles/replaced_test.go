@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -19,8 +19,8 @@ func TestReplacingTheSuperusersPasswordIsAWarning(t *testing.T) {
 	actual := &roles.Ring{Roles: map[string]roles.Actual{"admin": {Login: true, Superuser: true, PasswordHash: hash}}}
 
 	for password, want := range map[string]bool{"first": false, "changed": true} {
-		w := migration.RoleWork{Created: []string{"admin"}}
-		w.Superuser = &migration.RingLogin{Role: "admin", Password: password}
+		w := securing.RoleWork{Created: []string{"admin"}}
+		w.Superuser = &securing.RingLogin{Role: "admin", Password: password}
 		p, err := missingRows(w, actual, nil, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -54,8 +54,8 @@ func TestAnOlderFileReplacesNoPassword(t *testing.T) {
 		"the first file displaces an intruder": {wasOpen: true, inRing: "intruder", sent: "newest"},
 	} {
 		actual := &roles.Ring{Roles: map[string]roles.Actual{"admin": {Login: true, Superuser: true, PasswordHash: hashes[test.inRing]}}}
-		w := migration.RoleWork{Created: []string{"admin"}, WasOpen: test.wasOpen, RolesWritten: true}
-		w.Superuser, w.FromFile = &migration.RingLogin{Role: "admin", Password: test.sent}, true
+		w := securing.RoleWork{Created: []string{"admin"}, WasOpen: test.wasOpen, RolesWritten: true}
+		w.Superuser, w.FromFile = &securing.RingLogin{Role: "admin", Password: test.sent}, true
 
 		_, err := missingRows(w, actual, nil, map[string]database.Choice{"admin": {PasswordHash: hashes[test.chosen]}})
 		if got := fault.HasReason(err, "passwords-outdated"); got != test.isRefused || err != nil && !got {
@@ -66,7 +66,7 @@ func TestAnOlderFileReplacesNoPassword(t *testing.T) {
 
 func TestARetryGetsTheWarningsOfTheJobThatItJoins(t *testing.T) {
 	proceed := make(chan struct{})
-	all := &jobs{write: func(_ context.Context, w migration.RoleWork) ([]string, error) {
+	all := &jobs{write: func(_ context.Context, w securing.RoleWork) ([]string, error) {
 		<-proceed
 		w.Warn("replaced")
 		return nil, nil
@@ -74,13 +74,13 @@ func TestARetryGetsTheWarningsOfTheJobThatItJoins(t *testing.T) {
 
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := all.await(ended, migration.RoleWork{Warn: func(string) { t.Error("got a warning for an ended request") }}); err == nil {
+	if _, err := all.await(ended, securing.RoleWork{Warn: func(string) { t.Error("got a warning for an ended request") }}); err == nil {
 		t.Fatal("the first request: got no error, want a timeout")
 	}
 
 	close(proceed)
 	var got []string
-	if _, err := all.await(t.Context(), migration.RoleWork{Warn: func(text string) { got = append(got, text) }}); err != nil {
+	if _, err := all.await(t.Context(), securing.RoleWork{Warn: func(text string) { got = append(got, text) }}); err != nil {
 		t.Fatal(err)
 	}
 	if want := []string{"replaced"}; !slices.Equal(got, want) {

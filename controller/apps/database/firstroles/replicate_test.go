@@ -11,7 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/firstroles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
@@ -105,8 +105,8 @@ func TestTheRepairOutlastsANodeThatForgetsTheSuperuser(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := resttest.New(t, nil)
-			work := migration.RoleWork{Cluster: w.Cluster("prod"), Replicate: true}
-			work.Current = &migration.RingLogin{Role: "dba", Password: "any"}
+			work := securing.RoleWork{Cluster: w.Cluster("prod"), Replicate: true}
+			work.Current = &securing.RingLogin{Role: "dba", Password: "any"}
 
 			nodes := make([]node, len(tt.replicas))
 			for i := range nodes {

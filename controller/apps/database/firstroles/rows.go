@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -30,12 +30,12 @@ type row struct {
 	grants  grants
 }
 
-func checkLogins(logins []migration.RingLogin) error {
+func checkLogins(logins []securing.RingLogin) error {
 	seen := map[string]bool{}
 	for _, l := range logins {
 		problem := roles.NameProblem(l.Role)
 		switch {
-		case l.Role == tlschange.DefaultRole || l.Role == "anonymous":
+		case l.Role == nodeconfig.DefaultRole || l.Role == "anonymous":
 			problem = "Cassandra uses this name itself"
 		case seen[l.Role]:
 			problem = "the name is given twice"
@@ -57,7 +57,7 @@ func hashPassword(password string) (string, error) {
 
 // rowPlan decides which rows a request writes.
 type rowPlan struct {
-	migration.RoleWork
+	securing.RoleWork
 	actual *roles.Ring
 	// own are CSM's roles. The first is that of the controllers.
 	own []database.OwnRole
@@ -70,7 +70,7 @@ type rowPlan struct {
 }
 
 // missingRows returns what to write. After an error it returns no rows.
-func missingRows(w migration.RoleWork, actual *roles.Ring, own []database.OwnRole, choices map[string]database.Choice) (rowPlan, error) {
+func missingRows(w securing.RoleWork, actual *roles.Ring, own []database.OwnRole, choices map[string]database.Choice) (rowPlan, error) {
 	p := rowPlan{RoleWork: w, actual: actual, own: own, choices: map[string]database.Choice{}}
 	if !w.WasOpen || w.RolesWritten { // what an earlier run chose, any client could change since
 		maps.Copy(p.choices, choices)
@@ -103,7 +103,7 @@ func (p *rowPlan) getsKeyspaces(role string) bool {
 	}
 
 	isWritten := slices.ContainsFunc(p.rows, func(r row) bool { return r.role == role && r.grants != nil })
-	isSent := slices.ContainsFunc(p.Applications, func(l migration.RingLogin) bool { return l.Role == role })
+	isSent := slices.ContainsFunc(p.Applications, func(l securing.RingLogin) bool { return l.Role == role })
 	if isWritten || isSent {
 		return true
 	}
@@ -182,7 +182,7 @@ func (p *rowPlan) addNew() error {
 	return nil
 }
 
-func (p *rowPlan) addNewSuperuser(l migration.RingLogin) (err error) {
+func (p *rowPlan) addNewSuperuser(l securing.RingLogin) (err error) {
 	r := row{role: l.Role, superuser: true}
 	present, exists := p.actual.Roles[l.Role]
 
@@ -212,7 +212,7 @@ func (p *rowPlan) addNewSuperuser(l migration.RingLogin) (err error) {
 
 // isOutdated reports whether a password that the ring does not have is also not the last one that this run has set. While a ring is
 // open, any client can change its passwords, so only the noted hash counts.
-func (p *rowPlan) isOutdated(l migration.RingLogin) bool {
+func (p *rowPlan) isOutdated(l securing.RingLogin) bool {
 	if !p.WasOpen {
 		return slices.Contains(p.Created, l.Role)
 	}
@@ -221,7 +221,7 @@ func (p *rowPlan) isOutdated(l migration.RingLogin) bool {
 	return chosen != "" && bcrypt.CompareHashAndPassword([]byte(chosen), []byte(l.Password)) != nil
 }
 
-func (p *rowPlan) addNewApplication(l migration.RingLogin) error {
+func (p *rowPlan) addNewApplication(l securing.RingLogin) error {
 	present, exists := p.actual.Roles[l.Role]
 	isAlike := present.Login && !present.Superuser
 
@@ -249,7 +249,7 @@ func (p *rowPlan) addNewApplication(l migration.RingLogin) error {
 }
 
 func (p *rowPlan) names(role string) bool {
-	return slices.ContainsFunc(p.Grants, func(g migration.RingGrant) bool { return g.Role == role })
+	return slices.ContainsFunc(p.Grants, func(g securing.RingGrant) bool { return g.Role == role })
 }
 
 // addKept gives the logins that the operator keeps the access of applications. They keep their passwords, and are no superusers.
@@ -261,7 +261,7 @@ func (p *rowPlan) addKept() error {
 	for _, role := range p.Keep {
 		hash := cmp.Or(p.choices[role].PasswordHash, p.actual.Roles[role].PasswordHash)
 		switch {
-		case slices.Contains(p.covered, role), role == tlschange.DefaultRole:
+		case slices.Contains(p.covered, role), role == nodeconfig.DefaultRole:
 			return errNameTaken(role)
 		case hash == "" || roles.NameProblem(role) != "":
 			return fault.New(fault.Invalid, "bad-login", "the cluster has no login %.60q that CSM can keep", role).Do("leave it out")
@@ -269,7 +269,7 @@ func (p *rowPlan) addKept() error {
 		p.addApplication(role, hash)
 	}
 
-	superusers := []string{tlschange.DefaultRole} // a later stage retires it, unless the operator has chosen to keep it
+	superusers := []string{nodeconfig.DefaultRole} // a later stage retires it, unless the operator has chosen to keep it
 	if p.Current != nil {
 		superusers = append(superusers, p.Current.Role)
 	}
@@ -332,7 +332,7 @@ func isBundleOfLogin(actual *roles.Ring, name string) bool {
 // heirOfDefaultRole returns a role that is a superuser only as a member of cassandra, or "".
 func heirOfDefaultRole(actual *roles.Ring) string {
 	for _, name := range slices.Sorted(maps.Keys(actual.Roles)) {
-		if r := actual.Roles[name]; !r.Superuser && slices.Contains(r.MemberOf, tlschange.DefaultRole) {
+		if r := actual.Roles[name]; !r.Superuser && slices.Contains(r.MemberOf, nodeconfig.DefaultRole) {
 			return name
 		}
 	}

@@ -11,15 +11,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // session is a connection that may write roles, and the ring as it was last read.
 type session struct {
 	conn   *ringdb.Conn
-	login  *migration.RingLogin
+	login  *securing.RingLogin
 	actual *roles.Ring
 	// verified is set if Cassandra checked the login. A node without logins accepts any.
 	verified bool
@@ -42,7 +42,7 @@ func (w writer) logIn(ctx context.Context) (*session, error) {
 		}
 	}
 
-	current := cmp.Or(w.Current, &migration.RingLogin{Role: tlschange.DefaultRole, Password: tlschange.DefaultRole})
+	current := cmp.Or(w.Current, &securing.RingLogin{Role: nodeconfig.DefaultRole, Password: nodeconfig.DefaultRole})
 	if s, err := logInAs(ctx, w.db, w.Cluster, current); !ringdb.WrongPassword(err) {
 		return s, err
 	}
@@ -65,7 +65,7 @@ func (w writer) logIn(ctx context.Context) (*session, error) {
 	return nil, errNoSuperuser(why)
 }
 
-func logInAs(ctx context.Context, db *database.Service, cluster string, l *migration.RingLogin) (*session, error) {
+func logInAs(ctx context.Context, db *database.Service, cluster string, l *securing.RingLogin) (*session, error) {
 	conn, err := db.DialAs(ctx, cluster, l.Role, l.Password)
 	return &session{conn: conn, login: l}, err
 }
@@ -75,11 +75,11 @@ func logInAsOwn(ctx context.Context, db *database.Service, cluster string, task 
 	if err != nil {
 		return nil, err
 	}
-	return &session{conn: conn, login: &migration.RingLogin{Role: conn.Role()}, isOwn: true}, nil
+	return &session{conn: conn, login: &securing.RingLogin{Role: conn.Role()}, isOwn: true}, nil
 }
 
 // verify reads the ring, and refuses a login that is not a superuser's. current may be nil.
-func (s *session) verify(ctx context.Context, current *migration.RingLogin) error {
+func (s *session) verify(ctx context.Context, current *securing.RingLogin) error {
 	settings, err := s.conn.Settings(ctx)
 	if err == nil {
 		s.actual, err = s.conn.Ring(ctx)
@@ -115,7 +115,7 @@ func (s *session) readRepaired(ctx context.Context) (err error) {
 }
 
 // checkSuperuser does the check that a node without logins leaves out.
-func checkSuperuser(actual *roles.Ring, l migration.RingLogin) error {
+func checkSuperuser(actual *roles.Ring, l securing.RingLogin) error {
 	role := actual.Roles[l.Role]
 	if !role.Login || !actual.IsSuperuser(l.Role) {
 		return errNoSuperuser(fmt.Sprintf("%q is no superuser that can log in", l.Role))

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -77,7 +77,7 @@ func TestADeclaredLoginKeepsOnlyAChosenPassword(t *testing.T) {
 
 func TestAnApplicationGetsAStrangersPasswordOnlyIfTheOperatorKeepsIt(t *testing.T) {
 	actual, _ := chosenRing()
-	w := migration.RoleWork{WasOpen: true, IsFirst: true}
+	w := securing.RoleWork{WasOpen: true, IsFirst: true}
 
 	w.Applications = loginsOf("shop")
 	if _, err := missingRows(w, actual, testOwn, nil); !fault.HasReason(err, "role-exists") {
@@ -111,7 +111,7 @@ func TestALoginKeepsTheKeyspacesThatAreNamedOrExist(t *testing.T) {
 	}
 
 	for _, keyspace := range []string{"Shop", "system_auth"} {
-		if _, err := namedKeyspaces(actual, []migration.RingGrant{{Role: "shop", Keyspaces: []string{keyspace}}}); !fault.HasReason(err, "bad-login") {
+		if _, err := namedKeyspaces(actual, []securing.RingGrant{{Role: "shop", Keyspaces: []string{keyspace}}}); !fault.HasReason(err, "bad-login") {
 			t.Errorf("%s: got %v, want bad-login", keyspace, err)
 		}
 	}

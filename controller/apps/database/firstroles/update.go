@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -27,14 +27,14 @@ const maxCost = 14
 
 // LoginChanges change the roles of the passwords file after the cluster is secured.
 type LoginChanges struct {
-	Add    []migration.RingLogin `json:"add,omitempty" maxItems:"50" doc:"applications to create"`
-	Grants []migration.RingGrant `json:"grants,omitempty" maxItems:"50" doc:"the keyspaces of those; an application gets no others"`
-	Change []migration.RingLogin `json:"change,omitempty" maxItems:"257" doc:"existing roles with their new passwords"`
+	Add    []securing.RingLogin `json:"add,omitempty" maxItems:"50" doc:"applications to create"`
+	Grants []securing.RingGrant `json:"grants,omitempty" maxItems:"50" doc:"the keyspaces of those; an application gets no others"`
+	Change []securing.RingLogin `json:"change,omitempty" maxItems:"257" doc:"existing roles with their new passwords"`
 }
 
 // Update makes the changes that the ring lacks, so it can be repeated. It checks all of them before the first.
 // If superuser is nil, it uses CSM's own.
-func Update(ctx context.Context, db *database.Service, cluster string, superuser *migration.RingLogin, c LoginChanges, actor string) error {
+func Update(ctx context.Context, db *database.Service, cluster string, superuser *securing.RingLogin, c LoginChanges, actor string) error {
 	if err := checkLogins(slices.Concat(c.Add, c.Change)); err != nil {
 		return err
 	}
@@ -43,8 +43,8 @@ func Update(ctx context.Context, db *database.Service, cluster string, superuser
 		return err
 	}
 
-	next, err := state.Read(ctx, db.Store, func(ctx context.Context, q state.Querier) (migration.Upcoming, error) {
-		return migration.ReadUpcoming(ctx, q, cluster)
+	next, err := state.Read(ctx, db.Store, func(ctx context.Context, q state.Querier) (securing.Upcoming, error) {
+		return securing.ReadUpcoming(ctx, q, cluster)
 	})
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func Update(ctx context.Context, db *database.Service, cluster string, superuser
 	return awaitPasswords(ctx, db, cluster, c.Change)
 }
 
-func rolesOf(logins []migration.RingLogin) (names []string) {
+func rolesOf(logins []securing.RingLogin) (names []string) {
 	for _, l := range logins {
 		names = append(names, l.Role)
 	}
@@ -103,7 +103,7 @@ func rolesOf(logins []migration.RingLogin) (names []string) {
 }
 
 // awaitPasswords waits for the end of the old sessions. One of them may have set a password of its own meanwhile.
-func awaitPasswords(ctx context.Context, db *database.Service, cluster string, changed []migration.RingLogin) error {
+func awaitPasswords(ctx context.Context, db *database.Service, cluster string, changed []securing.RingLogin) error {
 	if err := db.AwaitSessions(ctx, cluster); err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func awaitPasswords(ctx context.Context, db *database.Service, cluster string, c
 	return nil
 }
 
-func logInToUpdate(ctx context.Context, db *database.Service, cluster string, superuser *migration.RingLogin, actor string) (*session, error) {
+func logInToUpdate(ctx context.Context, db *database.Service, cluster string, superuser *securing.RingLogin, actor string) (*session, error) {
 	if superuser == nil {
 		return logInAsOwn(ctx, db, cluster, database.TaskSetLogins, actor)
 	}
@@ -165,7 +165,7 @@ func updatedRows(c LoginChanges, actual *roles.Ring, manager, superuser string) 
 		return nil, err
 	}
 	isAdded := func(role string) bool {
-		return slices.ContainsFunc(c.Add, func(l migration.RingLogin) bool { return l.Role == role })
+		return slices.ContainsFunc(c.Add, func(l securing.RingLogin) bool { return l.Role == role })
 	}
 	if err := checkNamed(named, isAdded); err != nil {
 		return nil, err
@@ -222,7 +222,7 @@ func whyPasswordStays(actual *roles.Ring, manager, role string) string {
 	return ""
 }
 
-func hasPassword(actual *roles.Ring, l migration.RingLogin) bool {
+func hasPassword(actual *roles.Ring, l securing.RingLogin) bool {
 	hash := []byte(actual.Roles[l.Role].PasswordHash)
 	if cost, _ := bcrypt.Cost(hash); cost > maxCost {
 		return false

@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-func loginsOf(names ...string) (logins []migration.RingLogin) {
+func loginsOf(names ...string) (logins []securing.RingLogin) {
 	for _, name := range names {
-		logins = append(logins, migration.RingLogin{Role: name, Password: "the new password"})
+		logins = append(logins, securing.RingLogin{Role: name, Password: "the new password"})
 	}
 	return logins
 }

@@ -6,7 +6,7 @@ import (
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // Login reads one role. The result is zero if the role does not exist.
@@ -24,5 +24,5 @@ func (c *Conn) Login(ctx context.Context, role string) (found roles.Actual, err 
 
 // WrongPassword reports whether Dial failed because Cassandra refused the login. The driver keeps only the error's text.
 func WrongPassword(err error) bool {
-	return err != nil && tlschange.RefusesLogin(err.Error())
+	return err != nil && nodeconfig.RefusesLogin(err.Error())
 }

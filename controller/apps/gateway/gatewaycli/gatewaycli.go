@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm gateway` command.
@@ -128,8 +128,8 @@ func get(a *cli.App) *cobra.Command {
 	return withGateway(a, c, func(s *cli.Session, name string) error { return cli.PrintGet(s, op.GetGateway(name), gatewayView) })
 }
 
-func gatewayView(_ *cli.Session, g api.Gateway) ui.View {
-	var p ui.Pairs
+func gatewayView(_ *cli.Session, g api.Gateway) term.View {
+	var p term.Pairs
 	p.Add("gateway", "%s", g.Name)
 	p.Add("metadata", "https://%s:%d/metadata", g.Host, g.MetadataPort)
 	p.Add("cql", "%s:%d", g.Host, g.CQLPort)
@@ -144,7 +144,7 @@ func gatewayView(_ *cli.Session, g api.Gateway) ui.View {
 	for _, n := range g.Nodes {
 		p.Add("node "+resource.Last(n.Node), "%s", describeRoute(n))
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func describeRoute(n api.GatewayNode) string {
@@ -164,7 +164,7 @@ func describeRoute(n api.GatewayNode) string {
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List gateways", Args: cobra.NoArgs, Example: "  csm gateway list",
 		Long: "Lists the gateways of the tenant's clusters, or with --cluster those of one."}
-	columns := []ui.Column{{Name: "GATEWAY"}, {Name: "HOST"}, {Name: "PORTS"}, {Name: "DC"}, {Name: "STATE"}}
+	columns := []term.Column{{Name: "GATEWAY"}, {Name: "HOST"}, {Name: "PORTS"}, {Name: "DC"}, {Name: "STATE"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListGateways(s.ClusterOrAll()), columns, func(g api.Gateway) []string {
 			return []string{shortName(g.Name), g.Host, fmt.Sprintf("%d, %d", g.MetadataPort, g.CQLPort), g.Datacenter, g.State}

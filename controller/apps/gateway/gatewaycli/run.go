@@ -22,8 +22,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 type runOptions struct {
@@ -31,7 +31,7 @@ type runOptions struct {
 	metadataPort, cqlPort uint16
 	maxConnections        uint32
 	stateDir              string
-	log                   ui.Log
+	log                   term.Log
 }
 
 func run(a *cli.App) *cobra.Command {
@@ -136,7 +136,7 @@ func (o runOptions) serve(ctx context.Context, t proxy.RoutingTable, p *proxy.Pr
 		group.Go(func() error { return port.serve(l) })
 	}
 	p.Logger.Info("listening", "metadata", ports[0].address, "cql", ports[1].address)
-	ui.Ready(p.Logger)
+	term.Ready(p.Logger)
 	group.Go(func() error { return p.Follow(ctx) })
 	group.Go(func() error { logReadiness(ctx, p); return nil })
 	<-ctx.Done()

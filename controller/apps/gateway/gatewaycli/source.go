@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // restSource reads one gateway from the controllers' REST API.
@@ -53,7 +53,7 @@ const savedAfter = 2 * time.Second
 // wrong name or key, ends the command.
 func (r *restSource) firstRoutes(ctx context.Context, p *proxy.Proxy) (proxy.RoutingTable, error) {
 	saved, found := p.Restore()
-	limit := cmp.Or(r.session.Timeout, ui.DefaultTimeout)
+	limit := cmp.Or(r.session.Timeout, term.DefaultTimeout)
 	if r.answered = found; found {
 		limit = savedAfter
 	}

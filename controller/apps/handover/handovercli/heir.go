@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/securingcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -44,8 +44,8 @@ func (h heirFlags) read(s *cli.Session, cluster string) (api.HandOverBody, error
 		return api.HandOverBody{Superuser: h.superuser, Password: string(password)}, err
 	}
 
-	file := cli.Pick(h.passwords, migrationcli.PasswordsFile(resource.Last(cluster)))
-	saved, err := migrationcli.ReadPasswords(file)
+	file := cli.Pick(h.passwords, securingcli.PasswordsFile(resource.Last(cluster)))
+	saved, err := securingcli.ReadPasswords(file)
 	lack := "names none"
 	if errors.Is(err, fs.ErrNotExist) {
 		lack = "does not exist"

@@ -15,8 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // agentsWithin is how long the next connected agent gets to report what it leaves behind.
@@ -158,7 +158,7 @@ func (x *release) handOver(file *handover, heir api.HandOverBody) error {
 	if err != nil {
 		return err
 	}
-	return x.Print(ui.View{Object: raw, Text: file.summary(x.out)})
+	return x.Print(term.View{Object: raw, Text: file.summary(x.out)})
 }
 
 func (x *release) finish(file *handover, heir api.HandOverBody) error {

@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the command.
@@ -50,7 +50,7 @@ func list(a *cli.App) *cobra.Command {
 		ValidArgsFunction: cli.Complete(a, cli.InTenant(op.ListApplications)),
 		Example:           "  csm app holder list\n  csm app holder list orders -o wide"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		columns := []ui.Column{{Name: "HOLDER"}, {Name: "TENANT", Wide: s.Target.Tenant != "-"}, {Name: "LOCATION"}, {Name: "STATE"},
+		columns := []term.Column{{Name: "HOLDER"}, {Name: "TENANT", Wide: s.Target.Tenant != "-"}, {Name: "LOCATION"}, {Name: "STATE"},
 			{Name: "EXPIRES"}, {Name: "CONTACT"}, {Name: "REQUESTER"}, {Name: "CERTIFICATE", Wide: true}, {Name: "PROBLEM", Wide: true}}
 		request := op.ListHolders(s.NameIn("applications", cmp.Or(cli.First(args), "-")))
 		return cli.PrintList(s, request, columns, func(h api.ApplicationHolder) []string {
@@ -66,8 +66,8 @@ func get(a *cli.App) *cobra.Command {
 	return a.On(c, fullName, func(s *cli.Session, name string) error { return cli.PrintGet(s, op.GetHolder(name), view) })
 }
 
-func view(s *cli.Session, h api.ApplicationHolder) ui.View {
-	var p ui.Pairs
+func view(s *cli.Session, h api.ApplicationHolder) term.View {
+	var p term.Pairs
 	p.Add("holder", "%s", shortName(h.Name))
 	p.Add("location", "%s", cmp.Or(h.Location, "unknown"))
 	p.Add("state", "%s", h.State)
@@ -78,7 +78,7 @@ func view(s *cli.Session, h api.ApplicationHolder) ui.View {
 	p.Add("key", "%s", h.KeySHA256)
 	p.Add("expires", "%s", s.At(h.ExpireTime))
 	p.Add("last contact", "%s", s.At(h.ContactTime))
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func dismiss(a *cli.App) *cobra.Command {

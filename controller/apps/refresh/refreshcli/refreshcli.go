@@ -12,8 +12,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/backoff"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // pause lies between two checks. It grows with failures, so that a failing hook does not restart a program every minute.
@@ -52,7 +52,7 @@ func Command(a *cli.App) *cobra.Command {
 		if r.password, err = r.session.Password(passwordFile); err != nil {
 			return err
 		}
-		if r.log, err = (ui.Log{Level: "info", Format: "text"}).Logger(r.session.Err); err != nil {
+		if r.log, err = (term.Log{Level: "info", Format: "text"}).Logger(r.session.Err); err != nil {
 			return err
 		}
 		// A mistake in the setup ends the command. Later failures are retried.

@@ -9,7 +9,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/securingcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 )
 
@@ -46,7 +46,7 @@ func TestAnInterruptedChangeOfPasswordsFinishesWithTheSameOnes(t *testing.T) {
 	f.says(0, f.runIn(t.Context(), f.words(command)...), "changed the passwords of shop, admin")
 	f.wantFiles(1)
 
-	saved, err := migrationcli.ReadPasswords(f.file)
+	saved, err := securingcli.ReadPasswords(f.file)
 	f.must(err)
 	first := <-sent
 	if got, want := fmt.Sprint(append(saved.Applications, *saved.Superuser)), fmt.Sprint(first.Change); got != want {

@@ -24,9 +24,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders/orderscli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers/peerscli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/adoptcli"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout/rolloutcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/rotationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/securingcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectioncli"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/compliancecli"
@@ -79,8 +79,8 @@ func Root() *cobra.Command {
 		gatewaycli.Command,
 		rolloutcli.Command,
 		rotationcli.Command,
-		migrationcli.Command,
-		under(protectioncli.Command, migrationcli.Export),
+		securingcli.Command,
+		under(protectioncli.Command, securingcli.Export),
 		under(issuancecli.Command, rulescli.Template, rulescli.Policy, offlinecli.Command),
 		acmecli.Command,
 		under(authoritycli.Command, ceremonycli.Command, orderscli.SetSigner, orderscli.Test, orderscli.Orders, orderscli.Answer),
@@ -127,5 +127,5 @@ func acceptClusters(parent *cobra.Command, inherited bool) {
 
 // secure joins the features that `csm cluster secure` uses.
 func secure(a *cli.App) *cobra.Command {
-	return migrationcli.Secure(a, adoptcli.First, bundlecli.Create)
+	return securingcli.Secure(a, adoptcli.First, bundlecli.Create)
 }

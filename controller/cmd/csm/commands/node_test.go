@@ -10,8 +10,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken/idtokentest"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -129,7 +129,7 @@ func (u user) prove(node, neighbour *resttest.Agent) {
 		Generation: n.Stores[0].Generation, Kind: agentv1.MoveKind_MOVE_KIND_FIRST, RequestId: rand.Text(),
 		KeystoreSha256: store.KeystoreSha256, TruststoreSha256: store.TruststoreSha256})
 	u.must(err)
-	caller := record.Caller{UID: node.UID, Incarnation: node.Incarnation, Node: node.Node, Cluster: "tenants/default/clusters/prod"}
+	caller := fleetdb.Caller{UID: node.UID, Incarnation: node.Incarnation, Node: node.Node, Cluster: "tenants/default/clusters/prod"}
 	tasks, _, err := fleet.RequestProofs(ctx, caller,
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: store.Ports, LeafSha256: store.LeafSha256},
 		func(string, string) bool { return true })

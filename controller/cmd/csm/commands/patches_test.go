@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken/idtokentest"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 const datacenterManifest = `kind: CassandraDatacenter
@@ -23,8 +23,8 @@ spec:
 `
 
 func joinPlainPods(u user) {
-	plain := tlschange.Settings{Authenticator: tlschange.NoLogins, Access: tlschange.Access{Authorizer: tlschange.NoPermissions},
-		Internode: tlschange.Internode{Mode: "none", ClientAuth: "false"}, Client: tlschange.Client{ClientAuth: "false"}}
+	plain := nodeconfig.Settings{Authenticator: nodeconfig.NoLogins, Access: nodeconfig.Access{Authorizer: nodeconfig.NoPermissions},
+		Internode: nodeconfig.Internode{Mode: "none", ClientAuth: "false"}, Client: nodeconfig.Client{ClientAuth: "false"}}
 	doors := &agentv1.DoorFacts{FollowsManifest: true, Listeners: &agentv1.ListenerFacts{}}
 	for _, name := range protection.Doors {
 		doors.Doors = append(doors.Doors, &agentv1.Door{Name: name})

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -97,12 +97,12 @@ func (r *peerRing) move(n *peerNode, kind agentv1.MoveKind) error {
 	}
 
 	anchors := slices.DeleteFunc(slices.Clone(n.Store.Anchors), func(sum []byte) bool {
-		return kind == agentv1.MoveKind_MOVE_KIND_SHRINK && record.Contains(target.Withdrawn, sum)
+		return kind == agentv1.MoveKind_MOVE_KIND_SHRINK && fleetdb.Contains(target.Withdrawn, sum)
 	})
 	wanted, err := certificate.ParseAll(ders)
 	r.must(err)
 	for _, ca := range wanted {
-		if sum := certificate.Fingerprint(ca.Raw); !record.Contains(anchors, sum[:]) {
+		if sum := certificate.Fingerprint(ca.Raw); !fleetdb.Contains(anchors, sum[:]) {
 			anchors, r.root = append(anchors, sum[:]), peerca.RootOf(ca)
 		}
 	}
@@ -148,7 +148,7 @@ func (r *peerRing) prove(n *peerNode, claim string) {
 	isUp := func(node, _ string) bool {
 		return slices.ContainsFunc(r.nodes, func(x *peerNode) bool { return x.Node == node && !x.isDown })
 	}
-	_, name, err := r.w.Fleet.RequestProofs(ctx, record.Caller{UID: n.UID, Incarnation: n.Incarnation, Node: n.Node, Cluster: r.cluster},
+	_, name, err := r.w.Fleet.RequestProofs(ctx, fleetdb.Caller{UID: n.UID, Incarnation: n.Incarnation, Node: n.Node, Cluster: r.cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "peers", Ports: n.Store.Ports, LeafSha256: n.Store.LeafSha256}, isUp)
 	r.must(err)
 
@@ -160,7 +160,7 @@ func (r *peerRing) prove(n *peerNode, claim string) {
 		if task.Authority != "" {
 			_, offered = r.issue(prober, issuance.Request{Template: "probe", Task: task.Task, PeerCA: task.Authority})
 		}
-		if !record.Contains(n.Store.Anchors, offered) {
+		if !fleetdb.Contains(n.Store.Anchors, offered) {
 			r.t.Fatalf("%s refuses the probe of %s", n.Node, name)
 		}
 		r.must(r.w.Fleet.RecordProof(ctx, prober.UID, prober.Incarnation, task.Task, &agentv1.Proof{Port: task.Port, Asked: true,
@@ -171,7 +171,7 @@ func (r *peerRing) prove(n *peerNode, claim string) {
 func (r *peerRing) checkLinks() {
 	for _, a := range r.nodes {
 		for _, b := range r.nodes {
-			if a.Instance.Running && b.Instance.Running && !record.Contains(b.Store.Anchors, a.signer) {
+			if a.Instance.Running && b.Instance.Running && !fleetdb.Contains(b.Store.Anchors, a.signer) {
 				r.t.Fatalf("%s refuses the certificate of %s", b.Node, a.Node)
 			}
 		}

@@ -13,18 +13,18 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // joinSecured adds prod/n1, which its operators have secured except for the audit log. It has answered every request.
 func joinSecured(u user) *resttest.Agent {
-	settings := tlschange.Settings{Authenticator: tlschange.Passwords, Access: tlschange.Access{Authorizer: tlschange.Permissions}}.
-		After(tlschange.Require, false)
+	settings := nodeconfig.Settings{Authenticator: nodeconfig.Passwords, Access: nodeconfig.Access{Authorizer: nodeconfig.Permissions}}.
+		After(nodeconfig.Require, false)
 	now := timestamppb.New(u.w.Log.Clock.Now())
 
 	facts := &agentv1.MigrationFacts{File: settings.Proto(), Running: settings.Proto(), StoreFolder: "/tls",
 		Proofs: &agentv1.ProtectionProofs{Prove: math.MaxInt64}, Doors: &agentv1.DoorFacts{Listeners: &agentv1.ListenerFacts{}}}
-	for _, name := range append(settings.Protections(), tlschange.NoDefaultPassword) {
+	for _, name := range append(settings.Protections(), nodeconfig.NoDefaultPassword) {
 		facts.Proofs.Proofs = append(facts.Proofs.Proofs,
 			&agentv1.ProtectionProof{Name: name, Result: agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, Time: now})
 	}
@@ -43,7 +43,7 @@ func TestProtectionsAreKeptUntilTheyAreLowered(t *testing.T) {
 	u.prints(3, "protection prove prod")
 	u.prints(2, "protection keep prod --protection login")
 	u.prints(3, "protection keep prod --protection audit-log")
-	u.prints(0, "protection keep prod", tlschange.ProtectionNames(func(p *tlschange.Protection) bool { return !p.IsExtra })...)
+	u.prints(0, "protection keep prod", nodeconfig.ProtectionNames(func(p *nodeconfig.Protection) bool { return !p.IsExtra })...)
 	u.prints(0, "protection prove prod")
 	u.prints(0, "protection repair prod", "No agent reports")
 	u.prints(0, "cluster get prod", "on, tested")
@@ -53,7 +53,7 @@ func TestProtectionsAreKeptUntilTheyAreLowered(t *testing.T) {
 	agent.Report()
 	u.prints(3, "protection repair prod", "cannot read cassandra.yaml")
 
-	agent.Instance.Migration.File, file.Authenticator = file, tlschange.NoLogins
+	agent.Instance.Migration.File, file.Authenticator = file, nodeconfig.NoLogins
 	agent.Report()
 	u.prints(2, "check cassandra", "authenticator must be PasswordAuthenticator")
 	u.prints(3, "protection repair prod", "may not edit")

@@ -14,14 +14,14 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety/safetytest"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 func (u user) reportLogins(agent *resttest.Agent, result agentv1.ProtectionResult) {
 	for _, p := range agent.Instance.Migration.Proofs.Proofs {
-		if p.Name == tlschange.LoginsRequired {
+		if p.Name == nodeconfig.LoginsRequired {
 			p.Result = result
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cassandra-security-manager/csm/controller/cmd/csm/commands"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const screenRows, screenColumns = 24, 80
@@ -34,11 +34,11 @@ func (u user) onScreen(line string) (rows []string) {
 
 	root, env := commands.Root(), u.env
 	defer dismantle(root)
-	g := ui.Of(root)
+	g := term.Of(root)
 	g.In, g.Out, g.Err, g.Env = terminal, terminal, terminal, func(key string) string { return env[key] }
 	now := u.w.Log.Clock.Now()
 	g.Now = func() time.Time { return now }
-	ui.Run(u.t.Context(), root, append(u.words(line), "--no-color"))
+	term.Run(u.t.Context(), root, append(u.words(line), "--no-color"))
 	u.must(terminal.Close())
 
 	for row := range strings.SplitSeq(strings.TrimSpace(string(<-written)), "\r\n") {

@@ -23,7 +23,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -152,13 +152,13 @@ func (n orderingNode) clientsTrustRoot() bool {
 		return gateway.ClientAnchors(ctx, q, "tenants/default/clusters/prod")
 	})
 	n.must(err)
-	return record.Contains(anchors, n.root.Certificate.Raw)
+	return fleetdb.Contains(anchors, n.root.Certificate.Raw)
 }
 
 func TestAPersonSignsEachRequest(t *testing.T) {
 	t.Parallel()
 	n := newOrderingNode(newUser(t), "person")
-	if !n.clientsTrustRoot() || record.Contains(n.targetOf(n.agent).Anchors, n.root.Certificate.Raw) {
+	if !n.clientsTrustRoot() || fleetdb.Contains(n.targetOf(n.agent).Anchors, n.root.Certificate.Raw) {
 		t.Error("want the root among the anchors of clients, and not among those of nodes")
 	}
 

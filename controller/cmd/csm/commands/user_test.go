@@ -21,7 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/test/harness/commandcheck"
 )
 
@@ -80,7 +80,7 @@ func (u user) runUntil(ctx context.Context, enough func(printed string) bool, ar
 	defer interrupt()
 	root := commands.Root()
 	defer dismantle(root)
-	g := ui.Of(root)
+	g := term.Of(root)
 	var out, errs bytes.Buffer
 	g.In, g.Out, g.Err = strings.NewReader(""), writer(func(b []byte) {
 		if out.Write(b); enough(out.String()) {
@@ -101,7 +101,7 @@ func (u user) runUntil(ctx context.Context, enough func(printed string) bool, ar
 	}
 	env := u.env // cobra keeps each command for ever, so g must not refer to u and its controller
 	g.Env = func(k string) string { return env[k] }
-	code := ui.Run(ctx, root, args)
+	code := term.Run(ctx, root, args)
 	if code == 0 {
 		commandcheck.Record(args)
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -59,7 +59,7 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 	if r.RequestId == "" {
 		return nil, fault.New(fault.Invalid, "no-request-id", "a request for a certificate needs an id")
 	}
-	o, err := readWithCatchUp(ctx, s, func() (move.OpenClaim, error) { return s.Fleet.OpenClaim(ctx, r.Claim) })
+	o, err := readWithCatchUp(ctx, s, func() (storeupdate.OpenClaim, error) { return s.Fleet.OpenClaim(ctx, r.Claim) })
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (s *Server) ListLocalPeers(ctx context.Context, _ *agentv1.ListLocalPeersRe
 // IssueProbe signs the probe certificate for one of the caller's open tasks.
 func (s *Server) IssueProbe(ctx context.Context, r *agentv1.IssueProbeRequest) (*agentv1.IssueProbeResponse, error) {
 	c := callerOf(ctx)
-	t, err := readWithCatchUp(ctx, s, func() (move.ProbeTask, error) { return s.Fleet.OpenProbe(ctx, r.Task) })
+	t, err := readWithCatchUp(ctx, s, func() (storeupdate.ProbeTask, error) { return s.Fleet.OpenProbe(ctx, r.Task) })
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func (s *Server) IssueProbe(ctx context.Context, r *agentv1.IssueProbeRequest) (
 		return nil, err
 	}
 	probe := issuance.Request{RequestID: t.Task, Actor: c.id.String(), Tenant: resource.Segment(t.Prober, "tenants"), Authority: t.Authority,
-		Region: t.Region, Template: move.TemplateProbe, CSR: r.Csr, Names: names, Node: t.Prober,
+		Region: t.Region, Template: storeupdate.TemplateProbe, CSR: r.Csr, Names: names, Node: t.Prober,
 		Incarnation: t.Incarnation, Task: t.Task, PeersOf: peers.SignerOf(t.Prober, t.Store)}
 	if resource.Segment(t.Authority, "issuers") != "" { // the rotation of a peer CA names its successor
 		probe.Authority, probe.PeersOf, probe.PeerCA = resource.Parent(t.Authority), c.Cluster, t.Authority

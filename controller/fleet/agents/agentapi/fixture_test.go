@@ -21,8 +21,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
@@ -68,7 +68,7 @@ type world struct {
 func newWorld(t testing.TB) *world {
 	t.Helper()
 	ctx := t.Context()
-	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
+	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, storeupdate.Guard),
 		registry.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module(), orders.Module()}
 	w := &world{t: t, log: statetest.New(t, fleettables.Complete(modules...)...)}
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})

@@ -9,9 +9,9 @@ import (
 	"encoding/asn1"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -53,7 +53,7 @@ func (s *Server) PlaceOrder(ctx context.Context, r *agentv1.PlaceOrderRequest) (
 	}
 
 	key := sha256.Sum256(csr.RawSubjectPublicKeyInfo)
-	_, err = registry.Propose(ctx, s.Log, c.Node, record.AgentActor(c.UID, c.Incarnation), "", &clusterv1.PlaceSignerOrder{Uid: c.UID,
+	_, err = registry.Propose(ctx, s.Log, c.Node, fleetdb.AgentActor(c.UID, c.Incarnation), "", &clusterv1.PlaceSignerOrder{Uid: c.UID,
 		Incarnation: c.Incarnation, Store: r.Store, Ticket: ticket, Csr: r.Csr, KeySha256: key[:]})
 	return &agentv1.PlaceOrderResponse{}, err
 }
@@ -91,18 +91,18 @@ func (s *Server) readNeed(ctx context.Context, node, store string) (orders.Need,
 }
 
 // checkServed refuses a claim that would install another leaf than the store's CA has signed.
-func (s *Server) checkServed(ctx context.Context, o move.OpenClaim, leaf []byte) error {
+func (s *Server) checkServed(ctx context.Context, o storeupdate.OpenClaim, leaf []byte) error {
 	return s.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		return orders.CheckIssue(ctx, q, o.Node, o.Store, leaf, s.Clock.Now())
 	})
 }
 
 // serveOrder lets a claim install the leaf of another CA. It does nothing if leaf is empty.
-func (s *Server) serveOrder(ctx context.Context, o move.OpenClaim, leaf []byte) error {
+func (s *Server) serveOrder(ctx context.Context, o storeupdate.OpenClaim, leaf []byte) error {
 	if len(leaf) == 0 {
 		return nil
 	}
-	_, err := registry.Propose(ctx, s.Log, o.Node, record.AgentActor(o.UID, o.Incarnation), "",
+	_, err := registry.Propose(ctx, s.Log, o.Node, fleetdb.AgentActor(o.UID, o.Incarnation), "",
 		&clusterv1.ServeSignerOrder{Claim: o.Claim, LeafSha256: leaf})
 	return err
 }

@@ -18,7 +18,7 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
@@ -28,7 +28,7 @@ type callerKey struct{}
 
 // caller is the calling agent. admit sets it for every call except Join.
 type caller struct {
-	record.Caller
+	fleetdb.Caller
 	id   identity.ID
 	leaf []byte // SubjectPublicKeyInfo of its certificate
 	cert *x509.Certificate
@@ -81,13 +81,13 @@ func (s *Server) admit(ctx context.Context, method string) (context.Context, err
 	}
 	c, err := s.Fleet.Caller(ctx, uid, incarnation)
 	if fault.Is(err, fault.Unauthenticated) {
-		c, err = readWithCatchUp(ctx, s, func() (record.Caller, error) { return s.Fleet.Caller(ctx, uid, incarnation) })
+		c, err = readWithCatchUp(ctx, s, func() (fleetdb.Caller, error) { return s.Fleet.Caller(ctx, uid, incarnation) })
 	}
 	if err != nil {
 		return ctx, err
 	}
 	// A suspended agent may open a stream to learn the reason, and may report the outcome of a move.
-	isExempt := c.State == record.Suspended && forSuspended[method]
+	isExempt := c.State == fleetdb.Suspended && forSuspended[method]
 	if err := c.Allowed(); err != nil && !isExempt {
 		return ctx, err
 	}

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -125,7 +125,7 @@ func TestAMoveWithCSMsOwnLeafServesNoOrder(t *testing.T) {
 	log := statetest.New(t)
 	log.Lose(errors.New("a command was proposed"))
 
-	if err := New(Deps{Log: log}).serveOrder(t.Context(), move.OpenClaim{}, nil); err != nil {
+	if err := New(Deps{Log: log}).serveOrder(t.Context(), storeupdate.OpenClaim{}, nil); err != nil {
 		t.Error(err)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -17,7 +17,7 @@ import (
 // and ends as soon as the state no longer lists it as open.
 func (p *pusher) connect(ctx context.Context, report *clusterv1.AgentReported) error {
 	s, x := p.s, p.x
-	p.watches.agent = s.Store.Watch(record.AgentSignal(x.UID), x.Node)
+	p.watches.agent = s.Store.Watch(fleetdb.AgentSignal(x.UID), x.Node)
 	stream, err := s.Fleet.RecordedStream(ctx, report, s.Controller)
 	if err != nil {
 		return err
@@ -27,7 +27,7 @@ func (p *pusher) connect(ctx context.Context, report *clusterv1.AgentReported) e
 		return s.checkQuorum(ctx)
 	}
 	p.watches.agent.Close()
-	p.watches.agent = s.Store.Watch(record.AgentSignal(x.UID))
+	p.watches.agent = s.Store.Watch(fleetdb.AgentSignal(x.UID))
 	return s.connects.run(ctx, connectWait, func() error { return s.Fleet.Connected(ctx, report, s.Controller, x.stream) })
 }
 

@@ -263,7 +263,7 @@ func (s *Server) Streams() int {
 	return len(s.sessions)
 }
 
-// isPresent implements move.Present. For its own streams, this controller is more up to date than the state.
+// isPresent implements storeupdate.Present. For its own streams, this controller is more up to date than the state.
 func (s *Server) isPresent(node, controller string) bool {
 	if controller == s.Controller || controller == "" {
 		_, here := s.LastSeen(node)

@@ -17,7 +17,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -114,11 +114,11 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 		region: hello.GetAgent().GetChoice().GetRegion(), heldTarget: hello.TargetSha256, ringSum: report.RingSha256,
 		clientsSum: report.ClientListSha256}
 	p.watchTarget(leafNames(c.Node, hello.Stores))
-	p.watches.proofs = s.Store.Watch(record.ProofSignal(c.Node))
+	p.watches.proofs = s.Store.Watch(fleetdb.ProofSignal(c.Node))
 	defer p.close()
 	if err := p.connect(ctx, report); err != nil {
 		if fault.HasReason(err, "agent-suspended") {
-			return s.dismiss(stream, record.Caller{State: record.Suspended, Reason: fault.From(err).Message}, err)
+			return s.dismiss(stream, fleetdb.Caller{State: fleetdb.Suspended, Reason: fault.From(err).Message}, err)
 		}
 		return err
 	}
@@ -130,7 +130,7 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 }
 
 // dismiss tells an agent why it may not act, and ends its stream.
-func (s *Server) dismiss(stream agentv1.AgentService_SyncServer, c record.Caller, err error) error {
+func (s *Server) dismiss(stream agentv1.AgentService_SyncServer, c fleetdb.Caller, err error) error {
 	// Ignore a send error: the returned error carries the same information, and a closed stream needs no message.
 	_ = stream.Send(&agentv1.SyncResponse{Message: &agentv1.SyncResponse_Control{Control: &agentv1.Control{Suspended: true,
 		Reason: c.Reason, ServerTime: timestamppb.New(s.Clock.Now())}}})
@@ -300,7 +300,7 @@ func (p *pusher) flushReport(ctx context.Context) error {
 	case fault.Is(err, fault.Unavailable) || fault.Is(err, fault.Unknown):
 		p.at["report"] = now.Add(5 * time.Second)
 	case fault.HasReason(err, "agent-suspended"):
-		return p.s.dismiss(p.stream, record.Caller{Reason: fault.From(err).Message}, err)
+		return p.s.dismiss(p.stream, fleetdb.Caller{Reason: fault.From(err).Message}, err)
 	default:
 		return err
 	}
@@ -350,7 +350,7 @@ func (p *pusher) watchTarget(leaves []string) {
 	if p.watches.target != nil {
 		p.watches.target.Close()
 	}
-	signals := append(record.TargetSignals(p.x.Node), ledger.CARevocations)
+	signals := append(fleetdb.TargetSignals(p.x.Node), ledger.CARevocations)
 	p.watches.target, p.leaves = p.s.Store.Watch(append(signals, leaves...)...), leaves
 }
 

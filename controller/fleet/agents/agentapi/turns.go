@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
@@ -54,7 +54,7 @@ type claimWait struct {
 func (p *pusher) startWaiting(ctx context.Context) error {
 	p.waits.active, p.waits.planned = true, p.x.planned.Load()
 	if p.watches.wave == nil {
-		p.watches.wave = p.s.Store.Watch(record.WaveSignal(p.x.Cluster))
+		p.watches.wave = p.s.Store.Watch(fleetdb.WaveSignal(p.x.Cluster))
 	}
 	if p.waits.planned {
 		p.at["wave"] = p.s.Clock.Now().Add(plannedPause)

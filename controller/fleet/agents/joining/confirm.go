@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -186,7 +186,7 @@ func heldByAnother(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv
 		t.name, c.KeySha256, requestPending, requestApproved).Scan(&n); err != nil || t.used+n < t.uses {
 		return nil, err
 	}
-	err := record.RaiseAlarm(a, "token-reused", t.node, "a join token for which another key waits came with a key from "+c.Peer)
+	err := fleetdb.RaiseAlarm(a, "token-reused", t.node, "a join token for which another key waits came with a key from "+c.Peer)
 	refused := fault.New(fault.Refused, "token-held", "another key waits for a person's word on this join token").
 		Do("`csm request list` shows who; if this host lost its key, deny that request and make a new token with `csm cluster join-command`")
 	if a.InForce(state.Release13) { // the reply is stored

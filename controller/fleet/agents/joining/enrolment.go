@@ -3,7 +3,7 @@ package joining
 import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -49,12 +49,12 @@ func Enrol(a *state.Apply, e Enrolment) (*clusterv1.JoinNodeReply, error) {
 		return nil, err
 	}
 	if _, err := a.Exec(`INSERT INTO agents (uid, incarnation, node, state, reason, mode, hold, machine, counter, facts, key_sha256, connected, controller, stream, transition_ms, joined_ms, asked)
-		VALUES (?,?,?,?,'',?,?,?,?,?,?,0,'','',0,?,0)`, e.UID, e.Incarnation+1, e.Node, record.Active, int(e.Facts.Mode),
+		VALUES (?,?,?,?,'',?,?,?,?,?,?,0,'','',0,?,0)`, e.UID, e.Incarnation+1, e.Node, fleetdb.Active, int(e.Facts.Mode),
 		e.Facts.Hold, e.Facts.Machine, e.Facts.GenerationCounter, e.Agent, e.Key, now); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Updated, e.Node)
-	record.SignalTarget(a, e.Node)
+	fleetdb.SignalTarget(a, e.Node)
 	return &clusterv1.JoinNodeReply{Node: e.Node, Uid: e.UID, Incarnation: e.Incarnation + 1}, nil
 }
 
@@ -88,18 +88,18 @@ func endPreviousIncarnation(a *state.Apply, e Enrolment) error {
 	}
 	now := a.Now.UnixMilli()
 	if _, err := a.Exec(`UPDATE agents SET state = ?, reason = 'replaced by a new incarnation', connected = 0, transition_ms = ? WHERE uid = ? AND incarnation = ?`,
-		record.Revoked, now, e.UID, e.Incarnation); err != nil {
+		fleetdb.Revoked, now, e.UID, e.Incarnation); err != nil {
 		return err
 	}
 	if _, err := a.Exec(`UPDATE moves SET state = ?, closed_ms = ?, detail = 'the node was replaced' WHERE node = ? AND state = ?`,
-		record.MoveLapsed, now, e.Node, record.MoveOpen); err != nil {
+		fleetdb.MoveLapsed, now, e.Node, fleetdb.MoveOpen); err != nil {
 		return err
 	}
 	if err := forgetFiles(a, e); err != nil {
 		return err
 	}
-	a.Touch(state.Signalled, record.AgentSignal(e.UID))
-	record.SignalWave(a, resource.Parent(e.Node))
+	a.Touch(state.Signalled, fleetdb.AgentSignal(e.UID))
+	fleetdb.SignalWave(a, resource.Parent(e.Node))
 	return removal.Drop(a, e.Node)
 }
 
@@ -129,7 +129,7 @@ func keepStores(a *state.Apply, node string) error {
 		return err
 	}
 	for _, name := range stores {
-		s, _, err := record.ReadStore(a, node, name)
+		s, _, err := fleetdb.ReadStore(a, node, name)
 		if err != nil {
 			return err
 		}

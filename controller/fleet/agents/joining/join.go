@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -54,7 +54,7 @@ func (j *Joining) Join(ctx context.Context, s JoinSpec) (Joined, error) {
 	if err != nil {
 		return Joined{}, err
 	}
-	agent, instance, err := record.EncodeFacts(s.Agent, s.Instance)
+	agent, instance, err := fleetdb.EncodeFacts(s.Agent, s.Instance)
 	if err != nil {
 		return Joined{}, err
 	}
@@ -154,7 +154,7 @@ func joinedBefore(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1
 	if !ok || err != nil {
 		return nil, err
 	}
-	if agentState != record.Active {
+	if agentState != fleetdb.Active {
 		return nil, fault.New(fault.Refused, "agent-"+agentState, "the identity that this token made for %s is %s",
 			resource.Short(t.node), agentState).
 			Do("see `csm node get %s`", resource.Short(t.node))
@@ -166,7 +166,7 @@ func joinedBefore(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1
 // the host lost its key before it received its identity. The refusal is part of the reply, so that the alarm is
 // committed.
 func alarmReused(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNodeReply, error) {
-	err := record.RaiseAlarm(a, "token-reused", t.node, "a used join token came again with another key from "+c.Peer)
+	err := fleetdb.RaiseAlarm(a, "token-reused", t.node, "a used join token came again with another key from "+c.Peer)
 	refused := fault.New(fault.Refused, "token-used", "this join token was used before, by another key").
 		Do("if this host did not use it, somebody else did: check `csm node get %s`, revoke that agent, and make a new token",
 			resource.Short(t.node))

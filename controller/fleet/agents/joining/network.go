@@ -7,8 +7,8 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -90,7 +90,7 @@ func (j *Joining) createNetworkToken(ctx context.Context, cluster string, spec T
 
 func applyCreateNetworkToken(a *state.Apply, c *clusterv1.CreateNetworkToken) (*clusterv1.Empty, error) {
 	if c.Token == nil {
-		return nil, record.NoCluster("")
+		return nil, fleetdb.NoCluster("")
 	}
 	if err := checkNewToken(a, c.Token.Cluster); err != nil {
 		return nil, err

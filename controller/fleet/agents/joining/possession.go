@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -83,7 +83,7 @@ func (j *Joining) possessionCommand(s PossessionSpec) (*clusterv1.JoinByPossessi
 		return nil, fault.New(fault.Invalid, "no-names", "the agent's request contains no name").
 			Do("check listen_address in cassandra.yaml")
 	}
-	agent, instance, err := record.EncodeFacts(s.Agent, s.Instance)
+	agent, instance, err := fleetdb.EncodeFacts(s.Agent, s.Instance)
 	if err != nil {
 		return nil, err
 	}
@@ -211,7 +211,7 @@ func joinedByPossessionBefore(a *state.Apply, c *clusterv1.JoinByPossession) (*c
 		return nil, err
 	case !bytes.Equal(key, c.CassandraKeySha256):
 		return nil, errKeyReused()
-	case st != record.Active:
+	case st != fleetdb.Active:
 		return nil, fault.New(fault.Refused, "agent-"+st, "the identity that this key got for %s is %s", resource.Short(node), st).
 			Do("see `csm node get %s`", resource.Short(node))
 	}
@@ -234,7 +234,7 @@ func useChallenge(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.Joi
 	case used:
 		refused := fault.New(fault.Refused, "evidence-replayed", "this proof of possession was used before, for another key").
 			Do("an agent makes a new one at each attempt; if it was not yours, look at who asked from %s", c.Peer)
-		return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, record.RaiseAlarm(a, "evidence-replayed",
+		return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, fleetdb.RaiseAlarm(a, "evidence-replayed",
 			c.Cluster, "a proof of possession came again with another key from "+c.Peer)
 	}
 	now := a.Now.UnixMilli()

@@ -7,8 +7,8 @@ import (
 	"io"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -83,7 +83,7 @@ func (j *Joining) tokenCommand(cluster string, spec TokenSpec) (secret string, c
 func applyReplaceNode(a *state.Apply, c *clusterv1.ReplaceNode) (*clusterv1.Empty, error) {
 	t := c.GetToken()
 	node := t.GetCluster() + "/nodes/" + t.GetNode()
-	incarnation, err := record.Incarnation(a, node)
+	incarnation, err := fleetdb.Incarnation(a, node)
 	if err != nil {
 		return nil, err
 	}

@@ -11,8 +11,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -190,7 +190,7 @@ func queueRequest(a *state.Apply, x joinAttempt, held requestRow, why []string) 
 // makeRoom deletes up to ten abandoned or old requests, and refuses a new one if the cluster's queue is full.
 func makeRoom(a *state.Apply, cluster string, now int64) error {
 	if _, err := a.Exec(`DELETE FROM join_requests WHERE name IN (SELECT name FROM join_requests WHERE cluster = ? AND (state = ? AND seen_ms < ? OR state <> ? AND decided_ms < ?) ORDER BY seen_ms, name LIMIT 10)`,
-		cluster, requestPending, now-PendingTTL.Milliseconds(), requestPending, now-record.HistoryKept.Milliseconds()); err != nil {
+		cluster, requestPending, now-PendingTTL.Milliseconds(), requestPending, now-fleetdb.HistoryKept.Milliseconds()); err != nil {
 		return err
 	}
 	var n int

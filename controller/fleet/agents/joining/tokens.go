@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -245,7 +245,7 @@ func checkNewToken(a *state.Apply, cluster string) error {
 		return err
 	}
 	if n == 0 {
-		return record.NoCluster(cluster)
+		return fleetdb.NoCluster(cluster)
 	}
 	return checkTokenLimit(a, cluster)
 }
@@ -273,11 +273,11 @@ func insertToken(a *state.Apply, c *clusterv1.CreateNodeToken, node string) (*cl
 	}
 	// Delete a few tokens that expired long ago.
 	if _, err := a.Exec(`DELETE FROM node_tokens WHERE name IN (SELECT name FROM node_tokens WHERE expires_ms < ? ORDER BY expires_ms, name LIMIT 10)`,
-		a.SteadyNow().Add(-record.HistoryKept).UnixMilli()); err != nil {
+		a.SteadyNow().Add(-fleetdb.HistoryKept).UnixMilli()); err != nil {
 		return nil, err
 	}
 	if _, err := a.Exec(`DELETE FROM node_token_uses WHERE token NOT IN (SELECT name FROM node_tokens) AND used_ms < ?`,
-		a.SteadyNow().Add(-record.HistoryKept).UnixMilli()); err != nil {
+		a.SteadyNow().Add(-fleetdb.HistoryKept).UnixMilli()); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Created, name)

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -39,7 +39,7 @@ func (p Pods) Join(ctx context.Context, s joining.JoinSpec, requested nodenames.
 	rule, pod := admitted.rule, admitted.pod
 	c := &clusterv1.JoinPod{Rule: rule.Name, RuleRevision: rule.Revision, Pod: pod.name, PodUid: pod.uid,
 		IssuedMs: pod.issuedMs, KeySha256: s.Key[:], Names: admitted.names.Wire(), Peer: s.Peer}
-	if c.Agent, c.Instance, err = record.EncodeFacts(s.Agent, s.Instance); err != nil {
+	if c.Agent, c.Instance, err = fleetdb.EncodeFacts(s.Agent, s.Instance); err != nil {
 		return none, err
 	}
 	if c.NodeUid, err = registry.NewID(rand.Reader); err != nil {
@@ -71,12 +71,12 @@ func applyJoin(a *state.Apply, c *clusterv1.JoinPod) (*clusterv1.JoinNodeReply, 
 		return nil, fault.New(fault.Unavailable, "pod-rule-changed", "the pod rule changed during the join").Do("try again")
 	}
 	name := resource.Parent(c.Rule) + "/nodes/" + c.Pod
-	node, known, err := record.ScanNode(a.QueryRow(record.NodeColumns+` WHERE n.name = ?`, name))
+	node, known, err := fleetdb.ScanNode(a.QueryRow(fleetdb.NodeColumns+` WHERE n.name = ?`, name))
 	if err != nil {
 		return nil, err
 	}
 	if !known {
-		return enrolPod(a, c, record.Node{Name: name, UID: c.NodeUid}, nodeNames{}, state.Created)
+		return enrolPod(a, c, fleetdb.Node{Name: name, UID: c.NodeUid}, nodeNames{}, state.Created)
 	}
 	var last lastJoin
 	if _, err := state.Found(a.QueryRow(`SELECT rule, pod_uid, issued_ms, key_sha256 FROM pod_joins WHERE node = ? AND incarnation = ?`,
@@ -94,7 +94,7 @@ func applyJoin(a *state.Apply, c *clusterv1.JoinPod) (*clusterv1.JoinNodeReply, 
 	switch {
 	case last.podUID != c.PodUid:
 		var previous nodeNames
-		if last.rule != "" && node.Agent.State != record.Revoked { // a pod takes no names from a host or a removed node
+		if last.rule != "" && node.Agent.State != fleetdb.Revoked { // a pod takes no names from a host or a removed node
 			if previous, err = readNames(a, name); err != nil {
 				return nil, err
 			}
@@ -107,7 +107,7 @@ func applyJoin(a *state.Apply, c *clusterv1.JoinPod) (*clusterv1.JoinNodeReply, 
 	refused := fault.New(fault.Refused, "pod-joined", "the pod %s has joined before, with another key", c.Pod).
 		Do("delete the pod, so that a new one joins; if its agent did not lose its state, somebody else used its token")
 	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)},
-		record.RaiseAlarm(a, "token-reused", name, "the token of a pod that has joined came with another key from "+c.Peer)
+		fleetdb.RaiseAlarm(a, "token-reused", name, "the token of a pod that has joined came with another key from "+c.Peer)
 }
 
 // inheritsNodes reports whether a rule may replace the nodes of a previous one: that was deleted, or is for the same account.
@@ -123,10 +123,10 @@ func inheritsNodes(a *state.Apply, rule PodRule, previous string) (bool, error) 
 }
 
 // mayReplace decides whether a pod may take the place of an existing node. It is pure.
-func mayReplace(node record.Node, last lastJoin, c *clusterv1.JoinPod) error {
-	short, removed := resource.Short(node.Name), node.Agent.State == record.Revoked
+func mayReplace(node fleetdb.Node, last lastJoin, c *clusterv1.JoinPod) error {
+	short, removed := resource.Short(node.Name), node.Agent.State == fleetdb.Revoked
 	switch {
-	case node.Agent.State == record.Suspended:
+	case node.Agent.State == fleetdb.Suspended:
 		return fault.New(fault.Refused, "agent-suspended", "the node %s is suspended", short).Do("run "+
 			"`csm node resume %s --reason ...`", short)
 	case removed && last.podUID == c.PodUid:
@@ -141,7 +141,7 @@ func mayReplace(node record.Node, last lastJoin, c *clusterv1.JoinPod) error {
 }
 
 // enrolPod sets the node's names and starts its next incarnation.
-func enrolPod(a *state.Apply, c *clusterv1.JoinPod, node record.Node, previous nodeNames,
+func enrolPod(a *state.Apply, c *clusterv1.JoinPod, node fleetdb.Node, previous nodeNames,
 	verb state.Verb) (*clusterv1.JoinNodeReply, error) {
 	var agent agentv1.AgentFacts
 	var instance agentv1.InstanceFacts

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -43,7 +43,7 @@ func (p Pods) revokeLeft(ctx context.Context) error {
 
 	var failures []error
 	for _, node := range left {
-		remove := &clusterv1.SetAgentState{Node: node, State: record.Revoked, Reason: leftReason}
+		remove := &clusterv1.SetAgentState{Node: node, State: fleetdb.Revoked, Reason: leftReason}
 		if _, err := registry.Propose(ctx, p.Log, node, watchActor, leftReason, remove); err != nil {
 			failures = append(failures, fmt.Errorf("remove %s: %w", node, err))
 		}
@@ -57,7 +57,7 @@ func (p Pods) deleteLeft(ctx context.Context) error {
 		return state.Collect(ctx, q, state.Text, `SELECT n.name FROM pod_joins j
 			JOIN nodes n ON n.name = j.node AND n.incarnation = j.incarnation
 			JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
-			WHERE g.state = ? AND g.reason = ? ORDER BY n.name`, record.Revoked, leftReason)
+			WHERE g.state = ? AND g.reason = ? ORDER BY n.name`, fleetdb.Revoked, leftReason)
 	})
 	if err != nil {
 		return fmt.Errorf("list the removed pods: %w", err)
@@ -107,5 +107,5 @@ func readAbsent(ctx context.Context, q state.Querier, now time.Time) ([]absentPo
 		JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
 		JOIN ring_seen s ON s.node = n.name AND s.incarnation = n.incarnation
 		WHERE g.state = ? AND g.connected = 0 AND g.transition_ms <= ? AND s.host_id <> '' ORDER BY n.name`,
-		record.Active, now.Add(-awayFor).UnixMilli())
+		fleetdb.Active, now.Add(-awayFor).UnixMilli())
 }

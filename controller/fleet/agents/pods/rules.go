@@ -9,8 +9,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken"
 	"github.com/cassandra-security-manager/csm/controller/access/person"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored"
@@ -127,7 +127,7 @@ func (s RuleSpec) encodeOptions() ([]byte, error) {
 }
 
 func applySetRule(a *state.Apply, c *clusterv1.SetPodRule) error {
-	if err := record.ScopeExists(a, resource.Parent(c.Name)); err != nil {
+	if err := fleetdb.ScopeExists(a, resource.Parent(c.Name)); err != nil {
 		return err
 	}
 	networks, err := json.Marshal(c.Networks)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -28,5 +28,5 @@ func (t Target) condition(now time.Time) (health.Condition, bool) {
 	c := pushFailed.On(t.Node, "the last push to %s failed: %s", resource.Short(t.Node), t.Message).Do(t.Remedy).
 		Offer("csm node push run "+resource.Last(t.Node), health.RunPush).
 		WorstIf(!t.LastSuccess.IsZero() && now.Sub(t.LastSuccess) > 3*checkEvery)
-	return c, t.Failures > 0 && !t.Connected() && !t.dormant && t.AgentState != record.Revoked
+	return c, t.Failures > 0 && !t.Connected() && !t.dormant && t.AgentState != fleetdb.Revoked
 }

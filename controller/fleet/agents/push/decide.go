@@ -3,7 +3,7 @@ package push
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/shared/backoff"
 )
 
@@ -64,7 +64,7 @@ func (t Target) RetryTime() time.Time {
 }
 
 // isAutomatic reports whether the leader pushes to the target by itself. A join always needs a request.
-func (t Target) isAutomatic() bool { return !t.dormant && !t.MayJoin && t.AgentState == record.Active }
+func (t Target) isAutomatic() bool { return !t.dormant && !t.MayJoin && t.AgentState == fleetdb.Active }
 
 func (t Target) mayStart(now time.Time) bool { return t.isAutomatic() && !now.Before(t.RetryTime()) }
 

@@ -4,17 +4,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 )
 
 func TestDecide(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	joined := func(change func(*Target)) Target {
-		x := Target{AgentState: record.Active, LastAttempt: now.Add(-time.Minute)}
+		x := Target{AgentState: fleetdb.Active, LastAttempt: now.Add(-time.Minute)}
 		change(&x)
 		return x
 	}
-	quiet, fresh := joined(func(*Target) {}), Target{MayJoin: true, AgentState: record.Pending}
+	quiet, fresh := joined(func(*Target) {}), Target{MayJoin: true, AgentState: fleetdb.Pending}
 	installing := joined(func(x *Target) { x.Requested, x.InstallAgent = 1, true })
 	work, none := clusterFacts{hasWork: true}, clusterFacts{}
 	for name, c := range map[string]struct {
@@ -29,7 +29,7 @@ func TestDecide(t *testing.T) {
 		"the daily push":                      {joined(func(x *Target) { x.LastAttempt = now.Add(-checkEvery) }), idle, 0, none, startUpload},
 		"a join needs a request":              {fresh, idle, 0, work, wait},
 		"a rejoin needs a request":            {joined(func(x *Target) { x.MayJoin = true }), idle, 0, work, wait},
-		"a removed node is left alone":        {joined(func(x *Target) { x.AgentState = record.Revoked }), idle, 0, work, wait},
+		"a removed node is left alone":        {joined(func(x *Target) { x.AgentState = fleetdb.Revoked }), idle, 0, work, wait},
 		"a released cluster is left alone":    {joined(func(x *Target) { x.dormant = true }), idle, 0, work, wait},
 		"a failure is retried":                {joined(func(x *Target) { x.Failures = 1 }), idle, 0, none, startUpload},
 		"many failures wait":                  {joined(func(x *Target) { x.Failures = 90 }), idle, 0, work, wait},

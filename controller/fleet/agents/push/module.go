@@ -7,7 +7,7 @@ package push
 import (
 	"strconv"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -97,7 +97,7 @@ func setSettings(a *state.Apply, c *clusterv1.SetPushSettings) (*clusterv1.Empty
 	case err != nil:
 		return nil, err
 	case !found:
-		return nil, record.NoCluster(c.Cluster)
+		return nil, fleetdb.NoCluster(c.Cluster)
 	case revision != c.Revision:
 		return nil, fault.New(fault.Stale, "push-settings-changed", "the push settings changed meanwhile").Do("try again")
 	}

@@ -11,9 +11,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/push/sshhost"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -90,7 +90,7 @@ func (l *leader) tick(ctx context.Context) error {
 	}
 	clusters, known := map[string][]Target{}, map[string]bool{}
 	for _, t := range targets {
-		if duty.Covers(ctx, t.Cluster) {
+		if tenantscope.Covers(ctx, t.Cluster) {
 			clusters[t.Cluster], known[t.Name] = append(clusters[t.Cluster], t), true
 		}
 	}

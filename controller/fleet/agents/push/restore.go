@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ahead"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/restoredrift"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -16,8 +16,8 @@ func holdBack(ctx context.Context, q state.Querier, cluster string, targets []Ta
 	if err != nil || !status.Held {
 		return err
 	}
-	stores, err := ahead.Stores(ctx, q, cluster, cluster, status.Index)
-	due := slices.ContainsFunc(stores, func(s ahead.Store) bool {
+	stores, err := restoredrift.Stores(ctx, q, cluster, cluster, status.Index)
+	due := slices.ContainsFunc(stores, func(s restoredrift.Store) bool {
 		return s.Renewing || !s.Foreign && len(s.Trusted) > 0 && now.Add(renewalLead).After(s.Due)
 	})
 	for i := range targets {

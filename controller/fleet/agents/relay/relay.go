@@ -15,7 +15,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cqlrelay"

@@ -19,12 +19,12 @@ import (
 
 	agentrelay "github.com/cassandra-security-manager/csm/agent/relay"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/relay"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/bounds"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -34,7 +34,7 @@ var quiet = slog.New(slog.DiscardHandler)
 type world struct {
 	agentv1.UnimplementedAgentServiceServer
 	t             *testing.T
-	migrations    migration.Migrations
+	migrations    securing.Migrations
 	agent         *resttest.Agent
 	holder, other *relay.Relays
 	// conn leads to the holder, for the agent and for the other controller.
@@ -68,7 +68,7 @@ func listen(t *testing.T) net.Listener {
 
 func newWorld(t *testing.T) *world {
 	csm := resttest.New(t, nil)
-	w := &world{t: t, migrations: migration.Migrations{Store: csm.Log.Store, Log: csm.Log, Clock: csm.Log.Clock}}
+	w := &world{t: t, migrations: securing.Migrations{Store: csm.Log.Store, Log: csm.Log, Clock: csm.Log.Clock}}
 	w.holder = &relay.Relays{Controller: "csm1", Store: csm.Log.Store, Quorum: w, Logger: quiet}
 	w.other = &relay.Relays{Controller: "csm2", Store: csm.Log.Store, Quorum: w, Logger: quiet}
 
@@ -84,9 +84,9 @@ func newWorld(t *testing.T) *world {
 	must(t, err)
 	t.Cleanup(func() { _ = w.conn.Close() })
 
-	s := tlschange.Settings{Authenticator: tlschange.Passwords, Internode: tlschange.Internode{Mode: "none", ClientAuth: "false"},
-		Client: tlschange.Client{ClientAuth: "false"}, Access: tlschange.Access{Authorizer: tlschange.Permissions}}
-	spec := migration.Spec{Cluster: csm.Cluster("prod"), Goal: migration.Secure}
+	s := nodeconfig.Settings{Authenticator: nodeconfig.Passwords, Internode: nodeconfig.Internode{Mode: "none", ClientAuth: "false"},
+		Client: nodeconfig.Client{ClientAuth: "false"}, Access: nodeconfig.Access{Authorizer: nodeconfig.Permissions}}
+	spec := securing.Spec{Cluster: csm.Cluster("prod"), Goal: securing.Secure}
 	w.agent = csm.Join(spec.Cluster, "n1")
 	w.agent.Instance.Running = true
 	w.agent.Instance.Migration = &agentv1.MigrationFacts{File: s.Proto(), Running: s.Proto(), CanRelay: true}
@@ -177,7 +177,7 @@ func TestEachControllerReachesTheNode(t *testing.T) {
 func TestTheRelayEndsWithTheRun(t *testing.T) {
 	w := newWorld(t)
 	w.startAgent()
-	must(t, w.migrations.Set(t.Context(), &clusterv1.SetMigration{Migration: w.run, Verb: migration.Abort, Reason: "test"}, "ada"))
+	must(t, w.migrations.Set(t.Context(), &clusterv1.SetMigration{Migration: w.run, Verb: securing.Abort, Reason: "test"}, "ada"))
 
 	if conn, err := w.holder.Open(t.Context(), w.agent.Node); conn != nil || err != nil {
 		t.Errorf("open: got %v and %v, want neither", conn, err)

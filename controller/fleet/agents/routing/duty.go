@@ -5,7 +5,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 )
 
 const (
@@ -79,5 +79,5 @@ func (r *Router) WhileOnDuty(ctx context.Context) (context.Context, context.Canc
 			}
 		}
 	}()
-	return duty.With(ctx, a.covers), cancel
+	return tenantscope.With(ctx, a.covers), cancel
 }

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -97,7 +97,7 @@ func (s *service) SignForNode(ctx context.Context, call *clusterv1.SignForNodeRe
 	}
 	template := registry.TemplateNode
 	if call.Task != "" {
-		template = move.TemplateProbe
+		template = storeupdate.TemplateProbe
 	}
 	s.router.catchUp(ctx, call.Applied)
 	out, err := s.issuer.Issue(ctx, issuance.Request{RequestID: call.RequestId, Actor: call.Actor,

@@ -22,8 +22,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -194,7 +194,7 @@ func TestOneHolderDoesTheLeadersWorkForABoundTenant(t *testing.T) {
 		defer cancel()
 		var got []string
 		for _, name := range []string{"system/channels/mail", "tenants/shop", "tenants/bank"} {
-			if ctx.Err() == nil && duty.Covers(ctx, name) {
+			if ctx.Err() == nil && tenantscope.Covers(ctx, name) {
 				got = append(got, name)
 			}
 		}

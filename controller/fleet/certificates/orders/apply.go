@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -21,7 +21,7 @@ import (
 const maxPerDay, day = 10, 24 * time.Hour
 
 func applyPlace(a *state.Apply, c *clusterv1.PlaceSignerOrder) (*clusterv1.Empty, error) {
-	n, err := record.ActiveAgent(a, c.Uid, c.Incarnation)
+	n, err := fleetdb.ActiveAgent(a, c.Uid, c.Incarnation)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func applyPlace(a *state.Apply, c *clusterv1.PlaceSignerOrder) (*clusterv1.Empty
 	return &clusterv1.Empty{}, prune(a, n.Cluster)
 }
 
-func checkPlace(a *state.Apply, n record.Node, c *clusterv1.PlaceSignerOrder, need Need) error {
+func checkPlace(a *state.Apply, n fleetdb.Node, c *clusterv1.PlaceSignerOrder, need Need) error {
 	if !need.Applies() || need.Ticket != c.Ticket {
 		return errOutdated()
 	}
@@ -122,7 +122,7 @@ func pruneDeleted(a *state.Apply, tenant, leaving string) error {
 
 // announce wakes the node's stream, the leader's loop and the watches of the authority.
 func announce(a *state.Apply, o Order) {
-	record.SignalTarget(a, o.Node)
+	fleetdb.SignalTarget(a, o.Node)
 	a.Touch(state.Signalled, Signal)
 	a.Touch(state.Updated, o.Node)
 	a.Touch(state.Updated, o.Authority)
@@ -227,7 +227,7 @@ func applyRetry(a *state.Apply, c *clusterv1.RetrySignerOrders) (*clusterv1.Empt
 
 	a.Record(retried.On(c.Authority).With("orders", strconv.FormatInt(n, 10)))
 	a.Touch(state.Signalled, Signal)
-	record.SignalTarget(a, resource.Parent(c.Authority))
+	fleetdb.SignalTarget(a, resource.Parent(c.Authority))
 	return &clusterv1.Empty{}, nil
 }
 
@@ -235,12 +235,12 @@ func applyRetry(a *state.Apply, c *clusterv1.RetrySignerOrders) (*clusterv1.Empt
 // CSM's CAs the agent's client certificate is from.
 func applyServe(a *state.Apply, c *clusterv1.ServeSignerOrder) (*clusterv1.Empty, error) {
 	a.Routine()
-	m, err := record.ReadMove(a, c.Claim)
+	m, err := fleetdb.ReadMove(a, c.Claim)
 	if err != nil || bytes.Equal(m.Issued, c.LeafSha256) {
 		return &clusterv1.Empty{}, err
 	}
-	if m.State != record.MoveOpen || len(m.Issued) == 0 {
-		return nil, record.NoClaim()
+	if m.State != fleetdb.MoveOpen || len(m.Issued) == 0 {
+		return nil, fleetdb.NoClaim()
 	}
 
 	need, err := ReadNeed(a.Context(), a.Querier(), m.Node, m.Store, a.Now)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -124,7 +124,7 @@ func BundlesWithout(ctx context.Context, q state.Querier, cluster string, root *
 }
 
 func applySetCluster(a *state.Apply, c *clusterv1.SetClusterSigner) (*clusterv1.Empty, error) {
-	if err := record.ScopeExists(a, c.Cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, c.Cluster); err != nil {
 		return nil, err
 	}
 	next, err := ReadChoice(a.Context(), a.Querier(), c.Cluster)
@@ -152,7 +152,7 @@ func applySetCluster(a *state.Apply, c *clusterv1.SetClusterSigner) (*clusterv1.
 		With("breakBundles", strconv.FormatBool(c.BreakBundles)))
 	a.Touch(state.Updated, c.Cluster)
 	a.Touch(state.Signalled, Signal)
-	record.SignalTarget(a, c.Cluster)
+	fleetdb.SignalTarget(a, c.Cluster)
 	return &clusterv1.Empty{}, nil
 }
 

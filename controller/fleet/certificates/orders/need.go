@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -113,7 +113,7 @@ func readStore(ctx context.Context, q state.Querier, choice Choice, node, store 
 
 	// A rotation pins the store's authority. It replaces only CSM's part, so it must not wait for the other CA.
 	found, err := state.Found(q.QueryRowContext(ctx, `SELECT (SELECT names FROM nodes WHERE name = node), facts,
-		wanted_sha256 IS NOT NULL OR `+record.GivenLeaf+`,
+		wanted_sha256 IS NOT NULL OR `+fleetdb.GivenLeaf+`,
 		iif(generation > installed AND installed > 0 AND wish_authority = '' AND wish_move IN (0, ?3), generation, 0),
 		EXISTS (SELECT 1 FROM stores p WHERE p.node = ?1 AND p.store = 'peers')
 		FROM stores WHERE node = ?1 AND store = ?2`, node, store, int(agentv1.MoveKind_MOVE_KIND_RENEW)).

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -50,7 +50,7 @@ func (s *Service) checkEntitled(ctx context.Context, o Order) error {
 		switch node := resource.Short(o.Node); {
 		case !found || joined.After(o.CreateTime):
 			return errVoid("the agent that ordered it is no longer that of %s", node)
-		case agent != record.Active:
+		case agent != fleetdb.Active:
 			return errVoid("the agent of %s is %s", node, agent)
 		case need.Settings.Authority != o.Authority:
 			return errVoid("%s no longer signs for %s", resource.Last(o.Authority), node)

@@ -11,8 +11,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -48,7 +48,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T, signerName string) *fixture {
-	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard), registry.Module(),
+	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, storeupdate.Guard), registry.Module(),
 		joining.Module(), members.Module(), access.Module(), orders.Module()}
 	f := &fixture{t: t, log: statetest.New(t, fleettables.Complete(modules...)...)}
 

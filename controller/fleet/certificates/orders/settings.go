@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -85,7 +85,7 @@ func applySetSigner(a *state.Apply, c *clusterv1.SetSigner) (*clusterv1.Empty, e
 		With("keyAlgorithm", c.KeyAlgorithm).With("subject", c.Subject).With("allowNames", strings.Join(c.AllowNames, " ")))
 	a.Touch(state.Updated, c.Authority)
 	a.Touch(state.Signalled, Signal)
-	record.SignalTarget(a, resource.Parent(c.Authority))
+	fleetdb.SignalTarget(a, resource.Parent(c.Authority))
 	return &clusterv1.Empty{}, nil
 }
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -126,7 +126,7 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 		return s, err
 	}
 	if s.Nodes, err = state.Collect(ctx, q, state.Text, `SELECT n.name FROM nodes n JOIN agents a USING (uid, incarnation)
-		WHERE n.cluster = ? AND a.state <> ? ORDER BY n.name`, cluster, record.Revoked); err != nil {
+		WHERE n.cluster = ? AND a.state <> ? ORDER BY n.name`, cluster, fleetdb.Revoked); err != nil {
 		return s, err
 	}
 
@@ -211,6 +211,6 @@ func isCQL(p *agentv1.Port) bool { return p.Kind == agentv1.PortKind_PORT_KIND_C
 func trustsAny(f *agentv1.StoreFacts, roots [][]byte) bool {
 	return slices.ContainsFunc(roots, func(root []byte) bool {
 		sum := certificate.Fingerprint(root)
-		return record.Contains(f.Anchors, sum[:])
+		return fleetdb.Contains(f.Anchors, sum[:])
 	})
 }

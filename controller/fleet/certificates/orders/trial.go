@@ -8,7 +8,7 @@ import (
 	"crypto/x509/pkix"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/slow"
@@ -95,7 +95,7 @@ func (s *Service) clusterNames(ctx context.Context, settings Settings, cluster s
 	err := s.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		nodes, err := state.Collect(ctx, q, func(r state.Scanner) (n node, _ error) { return n, r.Scan(&n.name, &n.agent, &n.names) },
 			`SELECT n.name, a.state, n.names FROM nodes n JOIN agents a USING (uid, incarnation)
-			WHERE n.cluster = ? AND a.state <> ? ORDER BY n.name`, cluster, record.Revoked)
+			WHERE n.cluster = ? AND a.state <> ? ORDER BY n.name`, cluster, fleetdb.Revoked)
 		if err != nil {
 			return err
 		}
@@ -111,7 +111,7 @@ func (s *Service) clusterNames(ctx context.Context, settings Settings, cluster s
 			}
 
 			t.all.DNS, t.all.IPs = append(t.all.DNS, names.DNS...), append(t.all.IPs, names.IPs...)
-			if t.first.Empty() && n.agent == record.Active {
+			if t.first.Empty() && n.agent == fleetdb.Active {
 				t.node, t.first = n.name, names
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -130,7 +130,7 @@ func readAcceptance(ctx context.Context, q state.Querier, cluster, issuer string
 			WHERE `+state.Below("s.node")+` AND g.state <> ?3 AND instr(s.facts, i.sha256)), 0),
 		EXISTS (SELECT 1 FROM withdrawn_anchors w JOIN clusters c USING (trust_domain)
 			WHERE c.name = ?1 AND w.sha256 IN (i.sha256, root.sha256) AND w.withdrawn > (`+lastSweep+`))
-		FROM issuers i JOIN issuers root ON root.name = i.parent WHERE i.name = ?2`, cluster, issuer, record.Revoked).Scan(&joined, &a.isUnswept))
+		FROM issuers i JOIN issuers root ON root.name = i.parent WHERE i.name = ?2`, cluster, issuer, fleetdb.Revoked).Scan(&joined, &a.isUnswept))
 
 	a.isTrusted, a.newestTruster = joined > 0, state.Time(joined)
 	return a, err

@@ -12,9 +12,9 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -50,7 +50,7 @@ func (k *Keeper) Upkeep(ctx context.Context) error {
 
 	before, failed := k.failures(), map[string]failure{}
 	for _, c := range clusters {
-		if !duty.Covers(ctx, c.name) {
+		if !tenantscope.Covers(ctx, c.name) {
 			continue
 		}
 

@@ -12,21 +12,21 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // IsStore reports whether a store trusts peer CAs.
-func IsStore(store string) bool { return tlschange.PeerTrustOfStore(store) != tlschange.NoPeerCA }
+func IsStore(store string) bool { return nodeconfig.PeerTrustOfStore(store) != nodeconfig.NoPeerCA }
 
 // SignerOf returns the cluster whose peer CA signs for a store of a node, or "" if an ordinary CA does.
 func SignerOf(node, store string) string {
-	if tlschange.PeerTrustOfStore(store) < tlschange.ServePeerCA {
+	if nodeconfig.PeerTrustOfStore(store) < nodeconfig.ServePeerCA {
 		return ""
 	}
 	return resource.Parent(node)
@@ -127,7 +127,7 @@ func (s *Slot) read(ctx context.Context, q state.Querier, cluster string) error 
 
 	if s.isValid {
 		s.Lost, err = strangersWithout(ctx, q, cluster, s.Signer)
-		s.Lost = slices.DeleteFunc(s.Lost, func(x Stranger) bool { return !record.Contains(x.roots, Sum(&s.Root)) })
+		s.Lost = slices.DeleteFunc(s.Lost, func(x Stranger) bool { return !fleetdb.Contains(x.roots, Sum(&s.Root)) })
 	}
 	return err
 }
@@ -144,7 +144,7 @@ func mayBeTrusted(ctx context.Context, q state.Querier, peer *authority.Issuer, 
 		if err := proto.Unmarshal(data, f); err != nil {
 			return false, err
 		}
-		if record.Contains(f.Anchors, Sum(peer)) || len(f.TruststoreSha256) > 0 && len(f.Anchors) == 0 {
+		if fleetdb.Contains(f.Anchors, Sum(peer)) || len(f.TruststoreSha256) > 0 && len(f.Anchors) == 0 {
 			return true, nil
 		}
 	}

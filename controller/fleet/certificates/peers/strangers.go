@@ -8,12 +8,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/peerca"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
@@ -57,7 +57,7 @@ func strangersWithout(ctx context.Context, q state.Querier, cluster string, sign
 	stores, err := state.Collect(ctx, q, func(r state.Scanner) (s store, err error) { return s, r.Scan(&s.node, &s.facts) },
 		`SELECT s.node, s.facts FROM stores s JOIN nodes n ON n.name = s.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
 		WHERE `+state.Below("s.node")+` AND s.store GLOB 'peers*' AND (?2 IS NULL OR NOT instr(s.facts, ?2)) AND g.state <> ?3 AND s.state <> ?4
-		ORDER BY s.node`, cluster, record.Nullable(trusted), record.Revoked, int(agentv1.InstallState_INSTALL_STATE_FOREIGN))
+		ORDER BY s.node`, cluster, fleetdb.Nullable(trusted), fleetdb.Revoked, int(agentv1.InstallState_INSTALL_STATE_FOREIGN))
 	if err != nil || len(stores) == 0 {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (known knownCAs) judge(f *agentv1.StoreFacts) (s Stranger) {
 			s.Anchors = append(s.Anchors, sum)
 		case ca.standsFor != nil:
 			accounted = append(accounted, ca.standsFor)
-		case ca.isRoot && tlschange.PeerTrustOfStore(f.Store) != tlschange.OnlyPeerCA: // such a store gets each root with its peer CA
+		case ca.isRoot && nodeconfig.PeerTrustOfStore(f.Store) != nodeconfig.OnlyPeerCA: // such a store gets each root with its peer CA
 			s.roots = append(s.roots, sum)
 		}
 	}
@@ -126,6 +126,6 @@ func (known knownCAs) judge(f *agentv1.StoreFacts) (s Stranger) {
 			s.roots = slices.Delete(s.roots, i, i+1)
 		}
 	}
-	s.HasKnown = slices.ContainsFunc(s.roots, func(root []byte) bool { return record.Contains(accounted, root) })
+	s.HasKnown = slices.ContainsFunc(s.roots, func(root []byte) bool { return fleetdb.Contains(accounted, root) })
 	return s
 }

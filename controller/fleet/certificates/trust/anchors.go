@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -145,14 +145,14 @@ func requireWithdrawn(a *state.Apply, trustDomain string, sum []byte) error {
 		Scan(&n); err != nil || n > 0 {
 		return err
 	}
-	return fault.New(fault.NotFound, "no-anchor", "%.200s has no anchor %.64s of ours", trustDomain, record.HexText(sum)).
+	return fault.New(fault.NotFound, "no-anchor", "%.200s has no anchor %.64s of ours", trustDomain, fleetdb.HexText(sum)).
 		Do("see `csm cluster trust get`; anchors that others placed are never taken out")
 }
 
 func trustDomainOf(a *state.Apply, cluster string) (trustDomain string, err error) {
 	ok, err := state.Found(a.QueryRow(`SELECT trust_domain FROM clusters WHERE name = ?`, cluster).Scan(&trustDomain))
 	if err == nil && !ok {
-		err = record.NoCluster(cluster)
+		err = fleetdb.NoCluster(cluster)
 	}
 	return trustDomain, err
 }
@@ -198,7 +198,7 @@ func ChangesOnlyTrust(k agentv1.MoveKind) bool {
 }
 
 // CheckShrink refuses a shrink move if no anchor was withdrawn.
-func CheckShrink(a *state.Apply, n record.Node, kind agentv1.MoveKind) error {
+func CheckShrink(a *state.Apply, n fleetdb.Node, kind agentv1.MoveKind) error {
 	if kind != agentv1.MoveKind_MOVE_KIND_SHRINK {
 		return nil
 	}
@@ -249,7 +249,7 @@ func TrustOf(ctx context.Context, q state.Querier, cluster string) (t Trust, err
 	case err != nil:
 		return t, err
 	case !ok:
-		return t, record.NoCluster(cluster)
+		return t, fleetdb.NoCluster(cluster)
 	}
 	l, err := LifecycleOf(ctx, q, cluster)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -71,7 +71,7 @@ func CheckManaged(ctx context.Context, q state.Querier, cluster string) error {
 
 // applyPrepareRelease starts again at each request, so that a corrected template reaches the files that it has kept short.
 func applyPrepareRelease(a *state.Apply, c *clusterv1.PrepareRelease) (*clusterv1.Empty, error) {
-	if err := record.ScopeExists(a, c.Cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, c.Cluster); err != nil {
 		return nil, err
 	}
 	if err := CheckManaged(a.Context(), a.Querier(), c.Cluster); err != nil {

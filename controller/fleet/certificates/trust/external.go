@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -90,7 +90,7 @@ func (s AnchorSpec) Check(now time.Time) error {
 // Read fills in the anchor's fields from its certificate.
 func (a *Anchor) Read(der []byte) error {
 	sum := sha256.Sum256(der)
-	a.SHA256 = record.HexText(sum[:])
+	a.SHA256 = fleetdb.HexText(sum[:])
 	a.Name = resource.Anchor(a.TrustDomain, a.SHA256)
 	c, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -113,10 +113,10 @@ func applyAddExternalAnchor(a *state.Apply, c *clusterv1.AddExternalAnchor) (*cl
 		Scan(&trustDomain, &held)); err != nil {
 		return nil, err
 	} else if !ok {
-		return nil, record.NoCluster(c.Cluster)
+		return nil, fleetdb.NoCluster(c.Cluster)
 	}
 	sum := sha256.Sum256(c.Der)
-	name := resource.Anchor(trustDomain, record.HexText(sum[:]))
+	name := resource.Anchor(trustDomain, fleetdb.HexText(sum[:]))
 	rule, err := json.Marshal(nodenames.RuleFromWire(c.Rule))
 	switch {
 	case err != nil:

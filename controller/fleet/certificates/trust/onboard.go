@@ -3,7 +3,7 @@ package trust
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -14,7 +14,7 @@ import (
 
 // CheckTrustFirst refuses changes to a store that holds another CA's leaf, with two exceptions. Our anchors may be added
 // after an operator has onboarded the cluster, and a rotation may take over the leaf. It is pure.
-func CheckTrustFirst(n record.Node, s record.Store, l Lifecycle, kind agentv1.MoveKind) error {
+func CheckTrustFirst(n fleetdb.Node, s fleetdb.Store, l Lifecycle, kind agentv1.MoveKind) error {
 	takeOver := kind == agentv1.MoveKind_MOVE_KIND_TAKE_OVER
 	switch {
 	case takeOver && (!s.Foreign() || s.Move != kind || s.Installed == 0 || s.Installed >= s.Generation):
@@ -48,7 +48,7 @@ func applyOnboardCluster(a *state.Apply, c *clusterv1.OnboardCluster) (*clusterv
 	case l.Onboarded > 0:
 		return &clusterv1.Empty{}, nil
 	}
-	if err := record.ScopeExists(a, c.Cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, c.Cluster); err != nil {
 		return nil, err
 	}
 	if _, err := a.Exec(`INSERT INTO cluster_lives (cluster, onboarded_ms, onboarder, released_ms, releaser, reason) VALUES (?,?,?,0,'',?)`,
@@ -67,7 +67,7 @@ func applyReleaseCluster(a *state.Apply, c *clusterv1.ReleaseCluster) (*clusterv
 	if err != nil || l.Released > 0 {
 		return &clusterv1.Empty{}, err
 	}
-	if err := record.ScopeExists(a, c.Cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, c.Cluster); err != nil {
 		return nil, err
 	}
 	if _, err := a.Exec(`INSERT INTO cluster_lives (cluster, onboarded_ms, onboarder, released_ms, releaser, reason) VALUES (?,0,'',?,?,?)
@@ -92,7 +92,7 @@ func SignalCluster(a *state.Apply, cluster string) error {
 		return err
 	}
 	a.Touch(state.Updated, cluster)
-	record.SignalTarget(a, cluster)
+	fleetdb.SignalTarget(a, cluster)
 	return nil
 }
 

@@ -23,9 +23,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
@@ -110,7 +110,7 @@ func (a *adoption) run() error {
 
 // readFacts reads the ring. It gives agents that have just started up to --timeout to report.
 func (a *adoption) readFacts() error {
-	patience, cancel := context.WithTimeout(a.Cmd.Context(), min(a.Timeout, ui.DefaultTimeout))
+	patience, cancel := context.WithTimeout(a.Cmd.Context(), min(a.Timeout, term.DefaultTimeout))
 	defer cancel()
 	line := a.Progress()
 	defer line.Done()
@@ -134,7 +134,7 @@ func (a *adoption) readFacts() error {
 func (a *adoption) propose(p plan) error {
 	// A program gets the plan as the answer of a dry run or a refusal, and progress otherwise.
 	if a.DryRun || len(p.Blockers) > 0 || !a.Machine() {
-		if err := a.Print(ui.View{Object: p, Prose: true, Text: p.text(a.command), Name: func(any) string { return p.Hash }}); err != nil {
+		if err := a.Print(term.View{Object: p, Prose: true, Text: p.text(a.command), Name: func(any) string { return p.Hash }}); err != nil {
 			return err
 		}
 	}
@@ -242,7 +242,7 @@ func (a *adoption) followTakeover() error {
 	r := &a.ring.Rotation
 	if r.Kind == "takeover" && (r.Phase == "distribute" || r.Phase == "reissue") {
 		if a.DryRun {
-			return a.Print(ui.View{Object: progress{Cluster: a.name, Phase: phaseReplace, Rotation: r.Name},
+			return a.Print(term.View{Object: progress{Cluster: a.name, Phase: phaseReplace, Rotation: r.Name},
 				Text: fmt.Sprintf("The take-over %s is running; `%s` shows it.\n", cli.Short(r.Name), a.again())})
 		}
 		err := rotationcli.Follow(a.Session, r.Name)
@@ -270,7 +270,7 @@ func (a *adoption) printManaged() error {
 		text += fmt.Sprintf("The agents keep the previous keystores until you decide.\n  go back:        %s\n  delete them:    %s\n",
 			a.command("rotation rollback -c "+id+" --reason 'undo adoption' --wait"), a.command("rotation retire -c "+id+" --dry-run"))
 	}
-	return a.Print(ui.View{Object: p, Prose: true, Text: text, Name: func(any) string { return a.name }})
+	return a.Print(term.View{Object: p, Prose: true, Text: text, Name: func(any) string { return a.name }})
 }
 
 func (a *adoption) again() string {

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // raiseMode is what an operator runs on a node. No controller can do it.
@@ -170,7 +170,7 @@ func shorten(names []string) string {
 // text is the plan for people. csm turns the words of a command into one that works in the caller's shell.
 func (p plan) text(csm func(words string) string) string {
 	var b strings.Builder
-	line := func(format string, args ...any) { b.WriteString(ui.OneLine(fmt.Sprintf(format, args...)) + "\n") }
+	line := func(format string, args ...any) { b.WriteString(term.OneLine(fmt.Sprintf(format, args...)) + "\n") }
 	id := cli.Short(p.Cluster)
 	if len(p.Blockers) > 0 {
 		line("%s cannot be adopted yet.", id)

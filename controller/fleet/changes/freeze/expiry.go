@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -49,7 +49,7 @@ func ExpiringUnder(ctx context.Context, q state.Querier, scope string, z Freeze,
 		limit = z.Until.Add(expireMargin)
 	}
 	const where = ` FROM stores WHERE installed > 0 AND not_after_ms > 0 AND not_after_ms < ?1 AND name BETWEEN ?2 || '/' AND ?2 || '0'`
-	if scope == record.System {
+	if scope == fleetdb.System {
 		scope = "tenants"
 	}
 	if err := q.QueryRowContext(ctx, `SELECT count(*)`+where, limit.UnixMilli(), scope).Scan(&e.Stores); err != nil || e.Stores == 0 {
@@ -98,5 +98,5 @@ func alarmFreeze(a *state.Apply, z Freeze) error {
 		return err
 	}
 	a.Touch(state.Updated, z.Scope)
-	return record.RaiseAlarm(a, "expires-frozen", z.Scope, e.Message(z))
+	return fleetdb.RaiseAlarm(a, "expires-frozen", z.Scope, e.Message(z))
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -35,7 +35,7 @@ func CheckScope(scope string) error {
 	t, c, n := resource.Segment(scope, "tenants"), resource.Segment(scope, "clusters"), resource.Segment(scope, "nodes")
 	empty := strings.HasSuffix(scope, "/") || strings.Contains(scope, "//")
 	switch scope {
-	case record.System:
+	case fleetdb.System:
 		return nil
 	case resource.Tenant(t), resource.Cluster(t, c), resource.Node(t, c, n):
 		if !empty {
@@ -43,7 +43,7 @@ func CheckScope(scope string) error {
 		}
 	}
 	return fault.New(fault.Invalid, "bad-scope", "%.200q cannot be frozen", scope).
-		Do("name %q, a tenant, a cluster or a node", record.System)
+		Do("name %q, a tenant, a cluster or a node", fleetdb.System)
 }
 
 // Columns is the query that Scan reads.
@@ -75,7 +75,7 @@ func Lookup(ctx context.Context, q state.Querier, name string, now int64) (*Free
 
 // scopesOf returns the scopes whose freezes apply to a name.
 func scopesOf(name string) []string {
-	list := []string{record.System, resource.Tenant(resource.Segment(name, "tenants"))}
+	list := []string{fleetdb.System, resource.Tenant(resource.Segment(name, "tenants"))}
 	for s := name; s != ""; s = resource.Parent(s) {
 		list = append(list, s)
 	}
@@ -107,7 +107,7 @@ func (z List) On(name string) *Freeze {
 
 // CheckSystemNotFrozen returns an error while the whole system is frozen.
 func CheckSystemNotFrozen(ctx context.Context, q state.Querier, now time.Time) error {
-	z, err := Lookup(ctx, q, record.System, now.UnixMilli())
+	z, err := Lookup(ctx, q, fleetdb.System, now.UnixMilli())
 	if err != nil || z == nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (z *Freeze) Refusal() error {
 
 // ApplySetFreeze starts or lifts a freeze.
 func ApplySetFreeze(a *state.Apply, c *clusterv1.SetFreeze) (*clusterv1.Empty, error) {
-	if err := record.ScopeExists(a, c.Scope); err != nil {
+	if err := fleetdb.ScopeExists(a, c.Scope); err != nil {
 		return nil, err
 	}
 	// A new freeze replaces the present one.
@@ -139,7 +139,7 @@ func ApplySetFreeze(a *state.Apply, c *clusterv1.SetFreeze) (*clusterv1.Empty, e
 		return nil, err
 	}
 	a.Touch(state.Updated, c.Scope)
-	record.SignalTarget(a, c.Scope)
+	fleetdb.SignalTarget(a, c.Scope)
 	if !c.Active {
 		a.Touch(state.Signalled, c.Scope+"/wave")
 		return &clusterv1.Empty{}, nil

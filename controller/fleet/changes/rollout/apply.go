@@ -3,7 +3,7 @@ package rollout
 import (
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -127,7 +127,7 @@ func dropStore(a *state.Apply, r *row, d *resultsv1.RolloutStep_Dropping) error 
 	}
 
 	if d.WithdrawsRequest {
-		if _, err := move.Withdraw(a, x.node, x.store, x.generation, x.before, x.named); err != nil {
+		if _, err := storeupdate.Withdraw(a, x.node, x.store, x.generation, x.before, x.named); err != nil {
 			return err
 		}
 	}
@@ -146,8 +146,8 @@ func requestHealth(a *state.Apply, r *row, wave int) (err error) {
 
 // openStore lets a store begin, by raising its generation.
 func openStore(a *state.Apply, r *row, o *resultsv1.RolloutStep_Opening) error {
-	generation, err := move.RaiseStore(a,
-		move.Request{Node: o.Node, Store: o.Store, Move: o.Move, Authority: o.Authority, TakeOver: o.TakeOver, PlanHash: r.hash, Reason: o.Reason})
+	generation, err := storeupdate.RaiseStore(a,
+		storeupdate.Request{Node: o.Node, Store: o.Store, Move: o.Move, Authority: o.Authority, TakeOver: o.TakeOver, PlanHash: r.hash, Reason: o.Reason})
 	if err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func withdraw(a *state.Apply, r *row, stores []string) error {
 	for _, name := range stores {
 		x, err := storeOf(a.Context(), a.Querier(), r.name, resource.Parent(name), resource.Last(name))
 		if err == nil && x != nil {
-			_, err = move.Withdraw(a, x.node, x.store, x.generation, x.before, x.named)
+			_, err = storeupdate.Withdraw(a, x.node, x.store, x.generation, x.before, x.named)
 		}
 		if err != nil {
 			return fmt.Errorf("withdraw the request of %s: %w", name, err)

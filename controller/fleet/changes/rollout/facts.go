@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
@@ -19,7 +19,7 @@ import (
 // sources holds the rows from which Facts was built.
 type sources struct {
 	stores []storeRow
-	nodes  []move.Standing
+	nodes  []storeupdate.Standing
 }
 
 // factsOf reads all inputs of a rollout's next decision.
@@ -29,7 +29,7 @@ func factsOf(ctx context.Context, q state.Querier, r row, now time.Time) (Facts,
 	if err != nil {
 		return f, sources{}, err
 	}
-	nodes, err := move.Standings(ctx, q, r.spec.Cluster, now)
+	nodes, err := storeupdate.Standings(ctx, q, r.spec.Cluster, now)
 	if err != nil {
 		return f, sources{}, err
 	}
@@ -144,7 +144,7 @@ func anyHealthReported(h ring.RingHealth) bool {
 }
 
 // nodesOf joins a rollout's stores with their status. A node has the phase of its least advanced store. It is pure.
-func nodesOf(stores []storeRow, nodes []move.Standing, canary bool) (out []Node) {
+func nodesOf(stores []storeRow, nodes []storeupdate.Standing, canary bool) (out []Node) {
 	byName := standingOf(nodes)
 	out = slices.Grow(out, len(stores))
 	for _, x := range stores {
@@ -167,9 +167,9 @@ func nodesOf(stores []storeRow, nodes []move.Standing, canary bool) (out []Node)
 }
 
 // standings finds nodes by name.
-type standings map[string]*move.Standing
+type standings map[string]*storeupdate.Standing
 
-func standingOf(nodes []move.Standing) standings {
+func standingOf(nodes []storeupdate.Standing) standings {
 	out := make(standings, len(nodes))
 	for i := range nodes {
 		out[nodes[i].Node] = &nodes[i]
@@ -178,16 +178,16 @@ func standingOf(nodes []move.Standing) standings {
 }
 
 // of returns a node's status, or the zero value if the node no longer exists.
-func (s standings) of(node string) move.Standing {
+func (s standings) of(node string) storeupdate.Standing {
 	if n := s[node]; n != nil {
 		return *n
 	}
-	return move.Standing{}
+	return storeupdate.Standing{}
 }
 
 // phaseOf derives a store's phase from its status.
-func phaseOf(x storeRow, n move.Standing) (phase string, fallen bool) {
-	var s move.StoreStanding
+func phaseOf(x storeRow, n storeupdate.Standing) (phase string, fallen bool) {
+	var s storeupdate.StoreStanding
 	for _, st := range n.Stores {
 		if st.Store == x.store {
 			s = st
@@ -228,7 +228,7 @@ func worseOf(a, b Node) Node {
 }
 
 // readSurroundings reads the facts from outside the rollout: the ring, freezes and other moves.
-func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []move.Standing) error {
+func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []storeupdate.Standing) error {
 	z, err := freeze.At(ctx, q, f.Spec.Cluster, f.Now)
 	if err != nil {
 		return err
@@ -247,7 +247,7 @@ func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []m
 }
 
 // addRingReasons turns the ring's membership and the agents' own status into reasons. It is pure.
-func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
+func (f *Facts) addRingReasons(r ring.Membership, nodes []storeupdate.Standing) {
 	for _, d := range r.Doubts {
 		f.Unknown = append(f.Unknown, Reason{Code: "ring-" + d.Code, Cause: d.Cause})
 	}
@@ -264,7 +264,7 @@ func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
 		switch {
 		case !m.Up && slices.Contains(f.Spec.Aside, m.HostID):
 		case f.Spec.isAutomatic() && !known && slices.Contains(f.Spec.Aside, m.HostID):
-		case f.Spec.isAutomatic() && known && n.Agent == record.Revoked && (!m.Up || slices.Contains(f.Spec.Aside, m.HostID)):
+		case f.Spec.isAutomatic() && known && n.Agent == fleetdb.Revoked && (!m.Up || slices.Contains(f.Spec.Aside, m.HostID)):
 		case m.State != "normal" && m.State != "unknown" && !f.Spec.waives("ring-"+m.State):
 			f.Unsettled = append(f.Unsettled, reason("ring-"+m.State, cause.ChangingRanges))
 		case !m.Up && m.State == "unknown": // no witness has reported it, so it may be up
@@ -280,7 +280,7 @@ func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
 }
 
 // addOutsideMoves finds the nodes that are moving or unproved outside this rollout. It is pure.
-func (f *Facts) addOutsideMoves(nodes []move.Standing) {
+func (f *Facts) addOutsideMoves(nodes []storeupdate.Standing) {
 	mine := map[string]bool{}
 	for _, n := range f.Nodes {
 		if n.isInFlight() {
@@ -288,7 +288,7 @@ func (f *Facts) addOutsideMoves(nodes []move.Standing) {
 		}
 	}
 	for _, n := range nodes {
-		if mine[n.Node] || n.Agent == record.Revoked {
+		if mine[n.Node] || n.Agent == fleetdb.Revoked {
 			continue
 		}
 		unproved := false
@@ -306,7 +306,7 @@ func (f *Facts) addOutsideMoves(nodes []move.Standing) {
 }
 
 // isFirstInstall reports whether a node is installing before Cassandra's first start, which cannot harm the ring.
-func isFirstInstall(n move.Standing) bool {
+func isFirstInstall(n storeupdate.Standing) bool {
 	for _, s := range n.Stores {
 		if s.State != agentv1.InstallState_INSTALL_STATE_ABSENT && s.State != agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN {
 			return false

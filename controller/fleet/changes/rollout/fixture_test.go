@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -49,7 +49,7 @@ var (
 func recorder() state.Module {
 	return state.Module{Name: "recorder", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *clusterv1.RecordCertificate) (*clusterv1.RecordedCertificate, error) {
-			return &clusterv1.RecordedCertificate{Der: c.Der}, move.Guard(a, c)
+			return &clusterv1.RecordedCertificate{Der: c.Der}, storeupdate.Guard(a, c)
 		})
 	}}
 }
@@ -258,7 +258,7 @@ func (m *member) reportBecause(claim string, outcome agentv1.MoveOutcome, detail
 func (m *member) prove(claim string) {
 	m.w.t.Helper()
 	tasks, prober, err := m.w.fleet.RequestProofs(ctx,
-		record.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
+		fleetdb.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, everywhere)
 	m.must(err)
 	for _, by := range m.w.nodes {

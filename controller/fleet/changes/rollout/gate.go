@@ -7,14 +7,14 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Gate implements move.Gates. It checks each claim and receives each outcome.
+// Gate implements storeupdate.Gates. It checks each claim and receives each outcome.
 type Gate struct{}
 
 // maxRefusals is the number of refusals after which a move counts as failed. An agent refuses a move before it writes
@@ -27,7 +27,7 @@ var retriedRefusals = []string{"signer-busy", "reload-budget"}
 
 // MayMove lets a store of a rollout move if its wave is open, and checks every gate again at that moment. A scheduled
 // renewal needs no wave.
-func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
+func (Gate) MayMove(a *state.Apply, m storeupdate.Moving) (owned bool, err error) {
 	r, err := liveRow(a.Context(), a.Querier(), m.Cluster)
 	if err != nil || r == nil {
 		return false, err
@@ -63,7 +63,7 @@ func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
 }
 
 // isScheduled reports whether the agent makes a move by its own schedule, and not for a plan.
-func isScheduled(m move.Moving) bool {
+func isScheduled(m storeupdate.Moving) bool {
 	if len(m.PlanHash) > 0 {
 		return false
 	}
@@ -114,7 +114,7 @@ func Describe(reasons []Reason) string {
 }
 
 // Moved records the outcome, and lets the rollout advance.
-func (Gate) Moved(a *state.Apply, m move.Moving) error {
+func (Gate) Moved(a *state.Apply, m storeupdate.Moving) error {
 	r, err := liveRow(a.Context(), a.Querier(), m.Cluster)
 	if err != nil || r == nil {
 		return err
@@ -135,7 +135,7 @@ func (Gate) Moved(a *state.Apply, m move.Moving) error {
 }
 
 // recordOutcome records the outcome of one store's move.
-func recordOutcome(a *state.Apply, r *row, x storeRow, m move.Moving) error {
+func recordOutcome(a *state.Apply, r *row, x storeRow, m storeupdate.Moving) error {
 	to := ""
 	switch m.Outcome {
 	case agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN:

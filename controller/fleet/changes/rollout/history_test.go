@@ -8,7 +8,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -39,7 +39,7 @@ func TestOldRolloutsArePrunedExceptTheNewestTenAndThoseInUse(t *testing.T) {
 	if gone := pruned(); len(gone) > 0 {
 		t.Errorf("recent rollouts were pruned: %v", gone)
 	}
-	w.log.Clock = clockwork.NewFakeClockAt(w.log.Clock.Now().Add(record.HistoryKept + time.Hour))
+	w.log.Clock = clockwork.NewFakeClockAt(w.log.Clock.Now().Add(fleetdb.HistoryKept + time.Hour))
 	if gone := pruned(); !slices.Equal(gone, []string{names[0], names[2]}) {
 		t.Errorf("pruned %v of %v", gone, names)
 	}

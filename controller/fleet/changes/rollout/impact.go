@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // PlanImpact opens the plan of a rollout, a rotation or a migration, in the browser and the terminal alike. No hash covers it.
@@ -36,5 +36,5 @@ func (p Plan) Impact(safe SafeWidth) PlanImpact {
 }
 
 func (p Plan) duration() string {
-	return "about " + cli.Span(time.Duration(p.Seconds*float64(time.Second)))
+	return "about " + term.Span(time.Duration(p.Seconds*float64(time.Second)))
 }

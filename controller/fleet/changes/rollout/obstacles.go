@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
@@ -48,7 +48,7 @@ func addFailedProofs(ctx context.Context, q state.Querier, cluster string, reaso
 			continue
 		}
 
-		why, err := move.WhyOpen(ctx, q, cluster, r.Node)
+		why, err := storeupdate.WhyOpen(ctx, q, cluster, r.Node)
 		if err != nil {
 			return fmt.Errorf("read the proofs of %s: %w", r.Node, err)
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -20,7 +20,7 @@ func TestTheStatusNamesTheFailedProofOfAnOpenMove(t *testing.T) {
 	n1.must(err)
 	n1.write(claim)
 
-	tasks, _, err := w.fleet.RequestProofs(ctx, record.Caller{UID: n1.uid, Incarnation: n1.incarnation, Node: n1.name, Cluster: cluster},
+	tasks, _, err := w.fleet.RequestProofs(ctx, fleetdb.Caller{UID: n1.uid, Incarnation: n1.incarnation, Node: n1.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: n1.store.Ports, LeafSha256: n1.store.LeafSha256}, everywhere)
 	n1.must(err)
 	n2.must(w.fleet.RecordProof(ctx, n2.uid, n2.incarnation, tasks[0],

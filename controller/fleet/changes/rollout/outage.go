@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // Outage is the line of a plan that says which queries can fail.
@@ -24,7 +24,7 @@ func OutageOf(p ring.Picture, outages []string) Outage {
 }
 
 // RestartOutage says what it costs to restart each node in turn, with the settings that it runs.
-func RestartOutage(p ring.Picture, nodes []move.Standing) Outage {
+func RestartOutage(p ring.Picture, nodes []storeupdate.Standing) Outage {
 	var names, logins []string
 	for _, n := range nodes {
 		if !n.Met {
@@ -32,7 +32,7 @@ func RestartOutage(p ring.Picture, nodes []move.Standing) Outage {
 		}
 		names = append(names, n.Node)
 
-		if s := tlschange.FromProto(n.Migration.GetRunning()); s != nil && s.HasLogins() {
+		if s := nodeconfig.FromProto(n.Migration.GetRunning()); s != nil && s.HasLogins() {
 			logins = append(logins, p.LoginOutage(n.Node, ring.RoleReadLevel(s.AuthReads, n.Version)))
 		}
 	}

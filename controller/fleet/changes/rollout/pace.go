@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -33,7 +33,7 @@ func moveDurations(ctx context.Context, q state.Querier, s Spec) (one, slowest t
 	if one, slowest = meanAndMax(took); one > 0 {
 		return one, slowest, nil
 	}
-	one, err = move.MeanDuration(ctx, q, s.Cluster)
+	one, err = storeupdate.MeanDuration(ctx, q, s.Cluster)
 	return one, one, err
 }
 

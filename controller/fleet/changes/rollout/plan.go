@@ -10,11 +10,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -70,12 +70,12 @@ type Left struct {
 }
 
 // nodesForPlan reads the nodes for a plan. A pushed node counts as connected, because the rollout starts its agent.
-func nodesForPlan(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]move.Standing, error) {
-	nodes, err := move.Standings(ctx, q, cluster, now)
+func nodesForPlan(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]storeupdate.Standing, error) {
+	nodes, err := storeupdate.Standings(ctx, q, cluster, now)
 	if err != nil {
 		return nil, err
 	}
-	pushed, err := record.PushedNodes(ctx, q, cluster)
+	pushed, err := fleetdb.PushedNodes(ctx, q, cluster)
 	for i, n := range nodes {
 		nodes[i].Connected = n.Connected || pushed[n.Node]
 	}
@@ -122,12 +122,12 @@ func paceOf(ctx context.Context, q state.Querier, s Spec) (p Pace, err error) {
 	if p.Look, err = ring.HealthResponseTime(ctx, q, s.Cluster); err != nil {
 		return p, err
 	}
-	p.Settles, err = move.ReloadDelays(ctx, q, s.Cluster)
+	p.Settles, err = storeupdate.ReloadDelays(ctx, q, s.Cluster)
 	return p, err
 }
 
 // MakePlan builds a plan from the nodes' status. It is pure.
-func MakePlan(s Spec, nodes []move.Standing, now time.Time, pace Pace) (Plan, error) {
+func MakePlan(s Spec, nodes []storeupdate.Standing, now time.Time, pace Pace) (Plan, error) {
 	if err := s.check(); err != nil {
 		return Plan{}, err
 	}
@@ -151,7 +151,7 @@ func MakePlan(s Spec, nodes []move.Standing, now time.Time, pace Pace) (Plan, er
 			if s.Kind == Back && !st.Kept {
 				continue // it has no previous leaf to restore, or has already restored it
 			}
-			if s.PeersOnly && tlschange.PeerTrustOfStore(st.Store) == tlschange.NoPeerCA {
+			if s.PeersOnly && nodeconfig.PeerTrustOfStore(st.Store) == nodeconfig.NoPeerCA {
 				continue
 			}
 			m.Stores = append(m.Stores, st.Store)
@@ -182,15 +182,15 @@ func firstLeft(l []Left) string {
 
 // whyLeftOut returns why a node is excluded, or "". A renewal skips nodes that cannot move now. A rotation step includes
 // them, so that they block the step instead of being forgotten.
-func whyLeftOut(s Spec, n move.Standing) string {
+func whyLeftOut(s Spec, n storeupdate.Standing) string {
 	switch {
-	case n.Agent == record.Pending || n.Incarnation == 0:
+	case n.Agent == fleetdb.Pending || n.Incarnation == 0:
 		return "no agent has joined"
-	case n.Agent == record.Revoked:
+	case n.Agent == fleetdb.Revoked:
 		return "its agent was revoked"
 	case len(n.Stores) == 0:
 		return "its agent has reported no TLS store"
-	case s.Kind == Back && !slices.ContainsFunc(n.Stores, func(st move.StoreStanding) bool { return st.Kept }):
+	case s.Kind == Back && !slices.ContainsFunc(n.Stores, func(st storeupdate.StoreStanding) bool { return st.Kept }):
 		return "no certificate of another CA is to come back to it"
 	case s.Owner != "":
 		return ""
@@ -204,9 +204,9 @@ func whyLeftOut(s Spec, n move.Standing) string {
 }
 
 // whyUnable returns why a node's agent cannot move now, or "" if it can.
-func whyUnable(n move.Standing) string {
+func whyUnable(n storeupdate.Standing) string {
 	switch {
-	case n.Agent != record.Active:
+	case n.Agent != fleetdb.Active:
 		return "its agent is " + n.Agent
 	case n.Mode != "manage":
 		return "its agent is in mode " + n.Mode

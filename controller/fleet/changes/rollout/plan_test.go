@@ -4,17 +4,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 )
 
 func TestAPlanOfNamedNodesMovesNoOther(t *testing.T) {
 	t.Parallel()
-	var nodes []move.Standing
+	var nodes []storeupdate.Standing
 	for _, n := range []string{"n1", "n2", "n3"} {
-		nodes = append(nodes, move.Standing{Node: "tenants/default/clusters/c/nodes/" + n, Incarnation: 1,
-			Agent: record.Active, Mode: "manage", Connected: true, Rack: n,
-			Stores: []move.StoreStanding{{Store: "node"}}})
+		nodes = append(nodes, storeupdate.Standing{Node: "tenants/default/clusters/c/nodes/" + n, Incarnation: 1,
+			Agent: fleetdb.Active, Mode: "manage", Connected: true, Rack: n,
+			Stores: []storeupdate.StoreStanding{{Store: "node"}}})
 	}
 	s := DefaultSpec("tenants/default/clusters/c", Renew)
 	for _, n := range []string{"n1", "n2", "n3"} {
@@ -29,11 +29,11 @@ func TestAPlanOfNamedNodesMovesNoOther(t *testing.T) {
 
 func TestAPlanCountsTheLooksAtTheRingBetweenWaves(t *testing.T) {
 	t.Parallel()
-	var nodes []move.Standing
+	var nodes []storeupdate.Standing
 	for _, n := range []string{"n1", "n2", "n3"} {
-		nodes = append(nodes, move.Standing{Node: "tenants/default/clusters/c/nodes/" + n, Incarnation: 1,
-			Agent: record.Active, Mode: "manage", Connected: true, Rack: n,
-			Stores: []move.StoreStanding{{Store: "node"}}})
+		nodes = append(nodes, storeupdate.Standing{Node: "tenants/default/clusters/c/nodes/" + n, Incarnation: 1,
+			Agent: fleetdb.Active, Mode: "manage", Connected: true, Rack: n,
+			Stores: []storeupdate.StoreStanding{{Store: "node"}}})
 	}
 	s := DefaultSpec("tenants/default/clusters/c", Renew)
 	s.Bake = time.Minute

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -98,38 +98,38 @@ func TestAClaimWaitsForOtherNodesOnly(t *testing.T) {
 
 func TestOnlyARenewalWithoutAPlanNeedsNoWave(t *testing.T) {
 	checkOutcomes(t, map[string]outcome{
-		"a renewal":         {isScheduled(move.Moving{Kind: agentv1.MoveKind_MOVE_KIND_RENEW}), true},
-		"a first proof":     {isScheduled(move.Moving{Kind: agentv1.MoveKind_MOVE_KIND_FIRST}), true},
-		"a planned renewal": {isScheduled(move.Moving{Kind: agentv1.MoveKind_MOVE_KIND_RENEW, PlanHash: []byte{1}}), false},
-		"less trust":        {isScheduled(move.Moving{Kind: agentv1.MoveKind_MOVE_KIND_SHRINK}), false},
+		"a renewal":         {isScheduled(storeupdate.Moving{Kind: agentv1.MoveKind_MOVE_KIND_RENEW}), true},
+		"a first proof":     {isScheduled(storeupdate.Moving{Kind: agentv1.MoveKind_MOVE_KIND_FIRST}), true},
+		"a planned renewal": {isScheduled(storeupdate.Moving{Kind: agentv1.MoveKind_MOVE_KIND_RENEW, PlanHash: []byte{1}}), false},
+		"less trust":        {isScheduled(storeupdate.Moving{Kind: agentv1.MoveKind_MOVE_KIND_SHRINK}), false},
 	})
 }
 
 func TestEachNodeThatCouldStopAWaveIsRead(t *testing.T) {
-	labels := func(state string, change func(*move.Standing)) (labels []string) {
-		n := move.Standing{Node: "n1", Incarnation: 1, Agent: record.Active, Mode: "manage", Running: true, Connected: true,
-			Stores: []move.StoreStanding{{Store: "node", Proven: true}}}
+	labels := func(state string, change func(*storeupdate.Standing)) (labels []string) {
+		n := storeupdate.Standing{Node: "n1", Incarnation: 1, Agent: fleetdb.Active, Mode: "manage", Running: true, Connected: true,
+			Stores: []storeupdate.StoreStanding{{Store: "node", Proven: true}}}
 		change(&n)
 
 		x := storeRow{node: "n1", store: "node", incarnation: 1, state: state}
-		for _, mark := range (row{}).markNodes([]storeRow{x}, []move.Standing{n}) {
+		for _, mark := range (row{}).markNodes([]storeRow{x}, []storeupdate.Standing{n}) {
 			labels = append(labels, mark.Label)
 		}
 		return labels
 	}
-	healthy := func(*move.Standing) {}
+	healthy := func(*storeupdate.Standing) {}
 
 	checkOutcomes(t, map[string]outcome{
 		"pending":           {labels(storePending, healthy), "[pending/000000]"},
-		"pending and held":  {labels(storePending, func(n *move.Standing) { n.Hold = "work" }), "[notable]"},
+		"pending and held":  {labels(storePending, func(n *storeupdate.Standing) { n.Hold = "work" }), "[notable]"},
 		"failed":            {labels(storeFailed, healthy), "[notable]"},
 		"proved":            {labels(storeDone, healthy), "[proved/999999]"},
-		"fallen back":       {labels(storeDone, func(n *move.Standing) { n.Stores[0].Proven = false }), "[notable]"},
+		"fallen back":       {labels(storeDone, func(n *storeupdate.Standing) { n.Stores[0].Proven = false }), "[notable]"},
 		"gone":              {labels(storeGone, healthy), "[]"},
-		"gone and stopped":  {labels(storeGone, func(n *move.Standing) { n.Running = false }), "[notable]"},
-		"gone and away":     {labels(storeGone, func(n *move.Standing) { n.Connected = false }), "[notable]"},
-		"gone and unproved": {labels(storeGone, func(n *move.Standing) { n.Stores[0].Unproved = true }), "[notable]"},
-		"never joined":      {labels(storeGone, func(n *move.Standing) { *n = move.Standing{Node: "n1"} }), "[]"},
+		"gone and stopped":  {labels(storeGone, func(n *storeupdate.Standing) { n.Running = false }), "[notable]"},
+		"gone and away":     {labels(storeGone, func(n *storeupdate.Standing) { n.Connected = false }), "[notable]"},
+		"gone and unproved": {labels(storeGone, func(n *storeupdate.Standing) { n.Stores[0].Unproved = true }), "[notable]"},
+		"never joined":      {labels(storeGone, func(n *storeupdate.Standing) { *n = storeupdate.Standing{Node: "n1"} }), "[]"},
 	})
 }
 

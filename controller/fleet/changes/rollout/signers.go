@@ -1,8 +1,8 @@
 package rollout
 
 import (
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -26,7 +26,7 @@ func postponeSiblings(a *state.Apply, r *row, stores []storeRow) error {
 			continue
 		}
 
-		withdrawn, err := move.Withdraw(a, x.node, x.store, x.generation, x.before, x.named)
+		withdrawn, err := storeupdate.Withdraw(a, x.node, x.store, x.generation, x.before, x.named)
 		if err == nil && withdrawn {
 			err = setStore(a, r.name, x, storePending, "")
 		}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
@@ -36,7 +36,7 @@ func decideStart(in *state.Deciding, c *clusterv1.StartRollout) (*resultsv1.Roll
 
 // DecideStart plans a rollout on behalf of an owner, such as a rotation, whose plan was already reviewed. Begin stores it.
 // raised holds the requests that the owner stores first, in the same command.
-func DecideStart(in *state.Deciding, s Spec, raised []move.Request) (*resultsv1.RolloutStart, error) {
+func DecideStart(in *state.Deciding, s Spec, raised []storeupdate.Request) (*resultsv1.RolloutStart, error) {
 	if s.Owner == "" {
 		return nil, fault.New(fault.Internal, "no-owner", "a rollout that no operator starts needs an owner")
 	}
@@ -47,8 +47,8 @@ func DecideStart(in *state.Deciding, s Spec, raised []move.Request) (*resultsv1.
 	return startOf(in, p, nodes)
 }
 
-func planOf(in *state.Deciding, s Spec, raised []move.Request) (Plan, []move.Standing, error) {
-	if err := record.ScopeExists(in, s.Cluster); err != nil {
+func planOf(in *state.Deciding, s Spec, raised []storeupdate.Request) (Plan, []storeupdate.Standing, error) {
+	if err := fleetdb.ScopeExists(in, s.Cluster); err != nil {
 		return Plan{}, nil, err
 	}
 	if r, err := liveRow(in.Context(), in.Querier(), s.Cluster); err != nil {
@@ -64,14 +64,14 @@ func planOf(in *state.Deciding, s Spec, raised []move.Request) (Plan, []move.Sta
 	}
 
 	for _, w := range raised {
-		noteRequest(move.StandingOf(nodes, w.Node), w, in.Index)
+		noteRequest(storeupdate.StandingOf(nodes, w.Node), w, in.Index)
 	}
 	p, err := MakePlan(s, nodes, in.Now, Pace{})
 	return p, nodes, err
 }
 
-// noteRequest makes the changes of move.Raise to what a plan reads of a node.
-func noteRequest(n *move.Standing, w move.Request, generation uint64) {
+// noteRequest makes the changes of storeupdate.Raise to what a plan reads of a node.
+func noteRequest(n *storeupdate.Standing, w storeupdate.Request, generation uint64) {
 	n.Stores = slices.Clone(n.Stores) // the state's cache may share them
 	for i := range n.Stores {
 		if s := &n.Stores[i]; s.Store == w.Store {
@@ -80,7 +80,7 @@ func noteRequest(n *move.Standing, w move.Request, generation uint64) {
 	}
 }
 
-func startOf(in *state.Deciding, p Plan, nodes []move.Standing) (*resultsv1.RolloutStart, error) {
+func startOf(in *state.Deciding, p Plan, nodes []storeupdate.Standing) (*resultsv1.RolloutStart, error) {
 	spec, err := p.marshal()
 	if err != nil {
 		return nil, err
@@ -108,8 +108,8 @@ func startOf(in *state.Deciding, p Plan, nodes []move.Standing) (*resultsv1.Roll
 }
 
 // storesByName indexes the status of a cluster's stores by their full names.
-func storesByName(nodes []move.Standing) map[string]move.StoreStanding {
-	out := map[string]move.StoreStanding{}
+func storesByName(nodes []storeupdate.Standing) map[string]storeupdate.StoreStanding {
+	out := map[string]storeupdate.StoreStanding{}
 	for _, n := range nodes {
 		for _, s := range n.Stores {
 			out[resource.Store(n.Node, s.Store)] = s

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -128,7 +128,7 @@ type goneStore struct {
 
 // goneStores returns the stores to drop from the rollout. Either their node no longer matches the plan, or their move was
 // cancelled before it changed anything. It is pure.
-func goneStores(r row, stores []storeRow, nodes []move.Standing) (out []goneStore) {
+func goneStores(r row, stores []storeRow, nodes []storeupdate.Standing) (out []goneStore) {
 	byName := standingOf(nodes)
 	for _, x := range stores {
 		if x.state != storePending && x.state != storeOpen {
@@ -137,7 +137,7 @@ func goneStores(r row, stores []storeRow, nodes []move.Standing) (out []goneStor
 		switch n := byName.of(x.node); {
 		case n.Incarnation != x.incarnation:
 			out = append(out, goneStore{x, fmt.Sprintf("joined anew as incarnation %d", n.Incarnation), false})
-		case n.Agent == record.Revoked:
+		case n.Agent == fleetdb.Revoked:
 			out = append(out, goneStore{x, "its agent was revoked", false})
 		case !hasStore(n, x.store):
 			out = append(out, goneStore{x, "its cassandra.yaml no longer names store " + x.store, false})
@@ -152,25 +152,25 @@ func goneStores(r row, stores []storeRow, nodes []move.Standing) (out []goneStor
 	return out
 }
 
-func hasOpenClaim(x storeRow, n move.Standing) bool {
+func hasOpenClaim(x storeRow, n storeupdate.Standing) bool {
 	return n.Claim != nil && n.Claim.Store == x.store
 }
 
 // awaitsClaim reports whether a node has neither started nor finished its requested move. It is pure.
-func awaitsClaim(x storeRow, n move.Standing) bool {
+func awaitsClaim(x storeRow, n storeupdate.Standing) bool {
 	x.state = storeOpen
 	phase, _ := phaseOf(x, n)
 	return phase == Told
 }
 
 // requestIsOpen reports whether this rollout's last request for the store is still current and not yet installed. It is pure.
-func requestIsOpen(n move.Standing, x storeRow) bool {
-	return slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool {
+func requestIsOpen(n storeupdate.Standing, x storeRow) bool {
+	return slices.ContainsFunc(n.Stores, func(s storeupdate.StoreStanding) bool {
 		return s.Store == x.store && s.Generation == x.generation && s.Installed < x.generation
 	})
 }
 
-func hasStore(n move.Standing, store string) bool {
+func hasStore(n storeupdate.Standing, store string) bool {
 	for _, s := range n.Stores {
 		if s.Store == store {
 			return true

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -100,7 +100,7 @@ func resume(a *state.Apply, r *row) error {
 	if err := setState(a, r, st, ""); err != nil {
 		return err
 	}
-	record.SignalWave(a, r.spec.Cluster)
+	fleetdb.SignalWave(a, r.spec.Cluster)
 	return advance(a, r)
 }
 
@@ -142,7 +142,7 @@ func withdrawUnclaimed(a *state.Apply, r *row) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := move.Standings(a.Context(), a.Querier(), r.spec.Cluster, a.Now)
+	nodes, err := storeupdate.Standings(a.Context(), a.Querier(), r.spec.Cluster, a.Now)
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func withdrawUnclaimed(a *state.Apply, r *row) error {
 		if x.state == storeDone || x.state == storeGone {
 			continue
 		}
-		back, err := move.Withdraw(a, x.node, x.store, x.generation, x.before, x.named)
+		back, err := storeupdate.Withdraw(a, x.node, x.store, x.generation, x.before, x.named)
 		switch {
 		case err != nil:
 			return err

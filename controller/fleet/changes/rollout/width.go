@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -21,7 +21,7 @@ type SafeWidth struct {
 // SafeWidth returns the width that the ring of a cluster allows now.
 func (r *Rollouts) SafeWidth(ctx context.Context, cluster string) (SafeWidth, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (safe SafeWidth, err error) {
-		nodes, err := move.Standings(ctx, q, cluster, r.clock.Now())
+		nodes, err := storeupdate.Standings(ctx, q, cluster, r.clock.Now())
 		if err != nil {
 			return safe, fmt.Errorf("read the nodes of %s: %w", cluster, err)
 		}
@@ -30,7 +30,7 @@ func (r *Rollouts) SafeWidth(ctx context.Context, cluster string) (SafeWidth, er
 			return safe, err
 		}
 
-		if why := picture.WhyOneByOne(move.Placed(nodes)); why != "" {
+		if why := picture.WhyOneByOne(storeupdate.Placed(nodes)); why != "" {
 			return SafeWidth{Nodes: 1, Why: why}, nil
 		}
 		return SafeWidth{Nodes: ring.WidthOf(len(nodes))}, nil

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 )
 
 func TestAPlanNamesTheWidestSafeWidthAndWarnsOfAnUnsafeOne(t *testing.T) {
@@ -32,10 +32,10 @@ func TestAPlanNamesTheWidestSafeWidthAndWarnsOfAnUnsafeOne(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			var nodes []move.Standing
+			var nodes []storeupdate.Standing
 			for i := range tt.nodes {
-				nodes = append(nodes, move.Standing{Node: fmt.Sprint(cluster, "/nodes/n", i), Incarnation: 1, Agent: record.Active,
-					Mode: "manage", Connected: true, Rack: fmt.Sprint(i % 3), Stores: []move.StoreStanding{{Store: "node"}}})
+				nodes = append(nodes, storeupdate.Standing{Node: fmt.Sprint(cluster, "/nodes/n", i), Incarnation: 1, Agent: fleetdb.Active,
+					Mode: "manage", Connected: true, Rack: fmt.Sprint(i % 3), Stores: []storeupdate.StoreStanding{{Store: "node"}}})
 			}
 			spec := DefaultSpec(cluster, Renew)
 			spec.Width, spec.Canary = tt.width, tt.canary

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -57,7 +57,7 @@ func (m machine) decideAdvance(in *state.Deciding, c *clusterv1.AdvanceRotation)
 }
 
 // beginWaves starts waves for the members that lack what the phase requires. raised holds the requests that precede them.
-func (d *decider) beginWaves(w rollout.Spec, v View, raised []move.Request) error {
+func (d *decider) beginWaves(w rollout.Spec, v View, raised []storeupdate.Request) error {
 	var nodes []string
 	for _, x := range v.Members {
 		if belongsInWave(v, x) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
@@ -87,7 +87,7 @@ func (m machine) write(a *state.Apply, r row, e *effect) (err error) {
 	case *resultsv1.RotationEffect_Standby:
 		err = authority.SetStandby(a, r.successor, x.Standby)
 	case *resultsv1.RotationEffect_ForgetsPreviousLeaves:
-		err = move.ForgetPreviousLeaves(a, r.cluster)
+		err = storeupdate.ForgetPreviousLeaves(a, r.cluster)
 	case *resultsv1.RotationEffect_Requests_:
 		err = m.raiseStores(a, r, x.Requests)
 
@@ -127,25 +127,25 @@ func (m machine) raiseStores(a *state.Apply, r row, all *requests) (err error) {
 
 	for _, x := range all.GetRequests() {
 		if err == nil {
-			_, err = move.RaiseStore(a, toMoveRequest(x))
+			_, err = storeupdate.RaiseStore(a, toMoveRequest(x))
 		}
 	}
 	return err
 }
 
-func toMoveRequest(x *resultsv1.RotationEffect_Request) move.Request {
-	return move.Request{Node: x.Node, Store: x.Store, Move: x.Move, Authority: x.Authority, TakeOver: x.TakeOver, Reason: x.Reason}
+func toMoveRequest(x *resultsv1.RotationEffect_Request) storeupdate.Request {
+	return storeupdate.Request{Node: x.Node, Store: x.Store, Move: x.Move, Authority: x.Authority, TakeOver: x.TakeOver, Reason: x.Reason}
 }
 
 // pinAuthority sets the authority of each existing store, so that the cluster's own authority applies only to nodes that join.
 func pinAuthority(a *state.Apply, cluster, authority string) error {
-	standings, err := move.Standings(a.Context(), a.Querier(), cluster, a.Now)
+	standings, err := storeupdate.Standings(a.Context(), a.Querier(), cluster, a.Now)
 	if err != nil {
 		return err
 	}
 	for _, n := range standings {
 		for _, s := range n.Stores {
-			if err := move.SetAuthority(a, n.Node, s.Store, authority); err != nil {
+			if err := storeupdate.SetAuthority(a, n.Node, s.Store, authority); err != nil {
 				return err
 			}
 		}

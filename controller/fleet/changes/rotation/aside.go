@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -133,7 +133,7 @@ func (d *decider) includeReturned(v *View) {
 }
 
 // raiseLateMembers raises the stores of members outside the waves, so that their agents catch up when they return.
-func (d *decider) raiseLateMembers(v View) (raised []move.Request, err error) {
+func (d *decider) raiseLateMembers(v View) (raised []storeupdate.Request, err error) {
 	late := d.r.lateRequests(v)
 	if d.in.InForce(state.Release13) { // until then, raiseStores does this
 		late, err = withoutHeld(d.in.Context(), d.in.Querier(), d.waves, d.r.cluster, late)
@@ -180,10 +180,10 @@ func withoutHeld(ctx context.Context, q state.Querier, waves Waves, cluster stri
 // moveRequest returns the next move that a store needs to catch up. Agents require the order trust, leaf, withdrawal.
 // Two kinds of members catch up: those that were set aside, even after the rotation has ended, and those that started
 // with outdated files during the rotation.
-func (r row) moveRequest(m Member, s Store) move.Request {
-	trust, shrink := move.Request{Move: agentv1.MoveKind_MOVE_KIND_TRUST}, move.Request{Move: agentv1.MoveKind_MOVE_KIND_SHRINK}
-	leaf := func(authority string) move.Request {
-		return move.Request{Move: agentv1.MoveKind_MOVE_KIND_RENEW, Authority: authority, TakeOver: r.kind == Takeover}
+func (r row) moveRequest(m Member, s Store) storeupdate.Request {
+	trust, shrink := storeupdate.Request{Move: agentv1.MoveKind_MOVE_KIND_TRUST}, storeupdate.Request{Move: agentv1.MoveKind_MOVE_KIND_SHRINK}
+	leaf := func(authority string) storeupdate.Request {
+		return storeupdate.Request{Move: agentv1.MoveKind_MOVE_KIND_RENEW, Authority: authority, TakeOver: r.kind == Takeover}
 	}
 	old := func(side phases.Side) bool { return s.Behind && s.Leaf != side && s.Files != side }
 	alone := m.isExcluded() || m.Aside != "" && r.phase.Ended()
@@ -205,13 +205,13 @@ func (r row) moveRequest(m Member, s Store) move.Request {
 	case leaves && old(phases.After):
 		return leaf(r.after)
 	case r.phase.Undo() && r.kind == Takeover && s.Kept && !s.Stays && s.Gone == nil && s.Leaf != phases.Before:
-		return move.Request{Move: agentv1.MoveKind_MOVE_KIND_GIVE_BACK}
+		return storeupdate.Request{Move: agentv1.MoveKind_MOVE_KIND_GIVE_BACK}
 	case r.phase.Undo() && r.kind != Takeover && old(phases.Before):
 		return leaf(r.before)
 	case (r.phase == phases.Retire || r.phase == phases.Withdrawing) && s.Behind || s.Stale:
 		return shrink
 	}
-	return move.Request{}
+	return storeupdate.Request{}
 }
 
 // endedWithAsides returns the newest rotation of each ring that has no running rotation but still has a member set aside.
@@ -225,7 +225,7 @@ func endedWithAsides(ctx context.Context, q state.Querier) ([]row, error) {
 func (r row) asideAgentConnected(ctx context.Context, q state.Querier) (bool, error) {
 	asides, err := r.effectiveAsides(ctx, q)
 	for _, x := range asides {
-		here, err := move.Connected(ctx, q, x.Node, x.Incarnation)
+		here, err := storeupdate.Connected(ctx, q, x.Node, x.Incarnation)
 		if err != nil || here {
 			return here, err
 		}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -95,7 +95,7 @@ func (d *decider) replaceAutomatic() error {
 func (d *decider) forgetEvicted() error {
 	hosts, err := state.Collect(d.in.Context(), d.in.Querier(), state.Text, `SELECT host_id FROM rotation_asides x WHERE rotation = ? AND node <> ''
 		AND NOT EXISTS (SELECT 1 FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
-		WHERE n.name = x.node AND n.incarnation = x.incarnation AND g.state <> ?) ORDER BY host_id`, d.r.name, record.Revoked)
+		WHERE n.name = x.node AND n.incarnation = x.incarnation AND g.state <> ?) ORDER BY host_id`, d.r.name, fleetdb.Revoked)
 	for _, host := range hosts {
 		d.add(&effect{Kind: &resultsv1.RotationEffect_IncludedHost{IncludedHost: host}})
 	}
@@ -117,8 +117,8 @@ func (s *viewLoader) excludeRevoked(members []Member) error {
 
 	for i := range members {
 		m := &members[i]
-		if n := move.StandingOf(s.standings, m.Node); n != nil {
-			m.isRevoked = n.Agent == record.Revoked
+		if n := storeupdate.StandingOf(s.standings, m.Node); n != nil {
+			m.isRevoked = n.Agent == fleetdb.Revoked
 		} else {
 			m.isRevoked = slices.Contains(endedHosts, m.HostID)
 		}
@@ -137,6 +137,6 @@ func (s *viewLoader) excludeRevoked(members []Member) error {
 // hasAgents reports whether a node of the cluster has an agent that is not revoked.
 func hasAgents(ctx context.Context, q state.Querier, cluster string) (yes bool, _ error) {
 	err := q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
-		WHERE n.cluster = ? AND g.state <> ?)`, cluster, record.Revoked).Scan(&yes)
+		WHERE n.cluster = ? AND g.state <> ?)`, cluster, fleetdb.Revoked).Scan(&yes)
 	return yes, err
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 )
@@ -23,7 +23,7 @@ func markKeepOurs(stores []Store) []Store {
 }
 
 // setRestoreFields records whether the leaf that a store had before the take-over can be restored.
-func (s *viewLoader) setRestoreFields(x *Store, st move.StoreStanding, p move.Proven, needsAnchor bool) {
+func (s *viewLoader) setRestoreFields(x *Store, st storeupdate.StoreStanding, p storeupdate.Proven, needsAnchor bool) {
 	x.Kept = st.Kept
 	x.Stays = !st.Kept && !st.Theirs
 	if st.Kept && p.Kept != nil {
@@ -31,7 +31,7 @@ func (s *viewLoader) setRestoreFields(x *Store, st move.StoreStanding, p move.Pr
 	}
 }
 
-func withPreviousAnchor(anchors [][]byte, k *move.PreviousLeaf) [][]byte {
+func withPreviousAnchor(anchors [][]byte, k *storeupdate.PreviousLeaf) [][]byte {
 	if k == nil || len(k.Anchor) == 0 {
 		return anchors
 	}
@@ -42,7 +42,7 @@ func withPreviousAnchor(anchors [][]byte, k *move.PreviousLeaf) [][]byte {
 }
 
 // lacksAnchor reports whether a store lacks one of the anchors.
-func lacksAnchor(p move.Proven, anchors [][]byte) bool {
+func lacksAnchor(p storeupdate.Proven, anchors [][]byte) bool {
 	for _, a := range anchors {
 		if !p.Holds(a) {
 			return true
@@ -101,7 +101,7 @@ func (g Gates) rollbackReasons(v View) []Reason {
 const minRestoreLifetime = 7 * 24 * time.Hour
 
 // restoreNotes returns the plan's notes on what the rollback of a take-over needs.
-func restoreNotes(nodes []move.Standing) []string {
+func restoreNotes(nodes []storeupdate.Standing) []string {
 	out := []string{fmt.Sprintf("the way back: each agent saves the previous certificate and key until the retire. "+
 		"A rollback restores them, up to %d days before the certificate expires",
 		int(minRestoreLifetime.Hours()/24))}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
@@ -22,7 +22,7 @@ const labelNotable = "notable"
 
 // allowsBySubset is the fast path of MayMove: it checks a claim against only the nodes that could close a gate. If it
 // returns false, the caller must check all nodes, which also yields the reasons.
-func (g MoveGuard) allowsBySubset(ctx context.Context, q state.Querier, now time.Time, r row, mv move.Moving) (bool, error) {
+func (g MoveGuard) allowsBySubset(ctx context.Context, q state.Querier, now time.Time, r row, mv storeupdate.Moving) (bool, error) {
 	s, marks, err := g.gates.subsetLoader(ctx, q, now, r, mv.Node, r.canary)
 	if err != nil || s == nil {
 		return false, err

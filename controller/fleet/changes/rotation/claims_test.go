@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
@@ -90,8 +90,8 @@ const (
 )
 
 // moving is a move of the second node.
-func (p *probe) moving(kind agentv1.MoveKind, store string) move.Moving {
-	return move.Moving{Cluster: cluster, Node: p.nodes[1].name, Incarnation: p.nodes[1].incarnation, Store: store, Kind: kind}
+func (p *probe) moving(kind agentv1.MoveKind, store string) storeupdate.Moving {
+	return storeupdate.Moving{Cluster: cluster, Node: p.nodes[1].name, Incarnation: p.nodes[1].incarnation, Store: store, Kind: kind}
 }
 
 func (p *probe) claims(kind agentv1.MoveKind, store string) question {

@@ -6,11 +6,11 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -88,14 +88,14 @@ func (s *viewLoader) evictionOrders(v View) (*agentv1.LinkOrders, error) {
 		return nil, err
 	}
 
-	standings, err := move.Standings(s.ctx, s.q, s.r.cluster, s.now)
+	standings, err := storeupdate.Standings(s.ctx, s.q, s.r.cluster, s.now)
 	if err != nil {
 		return nil, fmt.Errorf("read the nodes of %s: %w", s.r.cluster, err)
 	}
 
 	var suspects []string
 	for _, p := range former {
-		if isSuspect(p, move.StandingOf(standings, p.Node)) {
+		if isSuspect(p, storeupdate.StandingOf(standings, p.Node)) {
 			suspects = append(suspects, p.Node)
 		}
 	}
@@ -108,8 +108,8 @@ func (s *viewLoader) evictionOrders(v View) (*agentv1.LinkOrders, error) {
 }
 
 // isSuspect reports whether the addresses that a node has reported may be those of a former peer, and not of its successor.
-func isSuspect(p peers.FormerPeer, n *move.Standing) bool {
-	return p.Why == removal.Stolen || n != nil && n.Agent == record.Revoked
+func isSuspect(p peers.FormerPeer, n *storeupdate.Standing) bool {
+	return p.Why == removal.Stolen || n != nil && n.Agent == fleetdb.Revoked
 }
 
 // keptAddresses takes the full names of the suspects. It is pure.

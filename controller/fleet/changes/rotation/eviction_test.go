@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
@@ -52,7 +52,7 @@ func TestTheLeaderEvictsOnlyForItsTenantsAndStopsWithTheLastNode(t *testing.T) {
 	w, x := removedOne(t)
 	w.wantConditions(x, "after the removal", 1)
 
-	w.must(x.Run(duty.With(ctx, func(string) bool { return false })))
+	w.must(x.Run(tenantscope.With(ctx, func(string) bool { return false })))
 	w.wantRotations("another region's tenant", 0)
 	w.must(x.Run(ctx))
 	w.wantRotations("its own tenant", 1)

@@ -14,8 +14,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -202,7 +202,7 @@ func (x *Evictor) Run(ctx context.Context) error {
 	})
 
 	for _, e := range all {
-		if !duty.Covers(ctx, e.cluster) {
+		if !tenantscope.Covers(ctx, e.cluster) {
 			continue
 		}
 		if problem := x.advance(ctx, e); problem != nil {

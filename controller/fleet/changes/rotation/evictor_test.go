@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 )
@@ -168,12 +168,12 @@ func TestAWildcardIsNoAddressOfANode(t *testing.T) {
 func TestTheAddressesOfASuccessorAreKeptUnlessAKeyWasStolenThere(t *testing.T) {
 	for name, c := range map[string]struct {
 		why  removal.Cause
-		node *move.Standing
+		node *storeupdate.Standing
 		want bool
 	}{
-		"removed":              {removal.Removed, &move.Standing{Agent: record.Revoked}, true},
-		"replaced":             {removal.Replaced, &move.Standing{Agent: record.Active}, false},
-		"stolen, and rejoined": {removal.Stolen, &move.Standing{Agent: record.Active}, true},
+		"removed":              {removal.Removed, &storeupdate.Standing{Agent: fleetdb.Revoked}, true},
+		"replaced":             {removal.Replaced, &storeupdate.Standing{Agent: fleetdb.Active}, false},
+		"stolen, and rejoined": {removal.Stolen, &storeupdate.Standing{Agent: fleetdb.Active}, true},
 		"deleted":              {removal.Removed, nil, false},
 	} {
 		if got := isSuspect(peers.FormerPeer{Why: c.why}, c.node); got != c.want {

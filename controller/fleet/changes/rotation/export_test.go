@@ -6,7 +6,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -42,7 +42,7 @@ func MoveOneIn(t testing.TB, n int) {
 }
 
 // AllowsBySubset reports whether a claim is granted without a look at all nodes.
-func AllowsBySubset(a *state.Apply, mv move.Moving) (bool, error) {
+func AllowsBySubset(a *state.Apply, mv storeupdate.Moving) (bool, error) {
 	r, _, err := runningRotation(a.Context(), a.Querier(), mv.Cluster)
 	if err != nil {
 		return false, err

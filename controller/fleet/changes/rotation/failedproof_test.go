@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -16,7 +16,7 @@ func TestTheStatusNamesTheFailedProofOfAnOpenMove(t *testing.T) {
 	claim, err := n1.claim(agentv1.MoveKind_MOVE_KIND_TRUST)
 	w.must(err)
 
-	tasks, _, err := w.fleet.RequestProofs(ctx, record.Caller{UID: n1.uid, Incarnation: n1.incarnation, Node: n1.name, Cluster: cluster},
+	tasks, _, err := w.fleet.RequestProofs(ctx, fleetdb.Caller{UID: n1.uid, Incarnation: n1.incarnation, Node: n1.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: n1.store.Ports, LeafSha256: n1.store.LeafSha256},
 		func(string, string) bool { return true })
 	w.must(err)

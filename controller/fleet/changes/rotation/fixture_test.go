@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
@@ -111,7 +111,7 @@ func (eager) Holds(context.Context, state.Querier, string, string, string) (bool
 	return false, nil
 }
 
-func (eager) Plan(_ *state.Deciding, x rollout.Spec, _ []move.Request) (*resultsv1.RolloutStart, error) {
+func (eager) Plan(_ *state.Deciding, x rollout.Spec, _ []storeupdate.Request) (*resultsv1.RolloutStart, error) {
 	wave := &resultsv1.RolloutStart_Wave{}
 	for _, n := range x.Nodes {
 		wave.Stores = append(wave.Stores, &resultsv1.RolloutStart_Store{Node: x.Cluster + "/nodes/" + n, Store: "node", Authority: x.Authority})
@@ -124,8 +124,8 @@ func (eager) Begin(a *state.Apply, x *resultsv1.RolloutStart) error {
 		"shrink": agentv1.MoveKind_MOVE_KIND_SHRINK,
 		"back":   agentv1.MoveKind_MOVE_KIND_GIVE_BACK}
 	for _, s := range x.Waves[0].Stores {
-		if _, err := move.RaiseStore(a,
-			move.Request{Node: s.Node, Store: s.Store, Move: kinds[x.Kind], Authority: s.Authority, Reason: "eager waves",
+		if _, err := storeupdate.RaiseStore(a,
+			storeupdate.Request{Node: s.Node, Store: s.Store, Move: kinds[x.Kind], Authority: s.Authority, Reason: "eager waves",
 				TakeOver: x.Kind == "leaf"}); err != nil {
 			return err
 		}
@@ -157,11 +157,11 @@ func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.
 	ofYoung algorithm.Key) *world {
 	t.Helper()
 	w := &world{t: t, down: map[string]bool{}, store: "node"}
-	gates := []move.Gates{rotation.GuardWithout(without)}
+	gates := []storeupdate.Gates{rotation.GuardWithout(without)}
 	if waves == (rotation.Rollouts{}) {
 		gates = append(gates, rollout.Gate{})
 	}
-	w.log = open(t, fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
+	w.log = open(t, fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, storeupdate.Guard),
 		registry.Module(gates...), joining.Module(), podJoins(), rollout.Module(), rotation.ModuleWithout(without, waves))...)
 	w.log.OnSignal(t, rollout.StepSignal, rollout.New(w.log.Store, w.log, w.log.Clock).Watch)
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})

@@ -3,7 +3,7 @@ package rotation
 import (
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -16,10 +16,10 @@ import (
 // MoveGuard checks each claim against the gates in Apply, because a proof from the start of the phase can become invalid.
 type MoveGuard struct{ gates Gates }
 
-var _ move.Gates = MoveGuard{}
+var _ storeupdate.Gates = MoveGuard{}
 
 // MayMove refuses a leaf from the new CA, and any removal of anchors, while a gate is closed.
-func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err error) {
+func (g MoveGuard) MayMove(a *state.Apply, mv storeupdate.Moving) (owned bool, err error) {
 	r, ok, err := runningRotation(a.Context(), a.Querier(), mv.Cluster)
 	switch {
 	case err != nil:
@@ -29,7 +29,7 @@ func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err erro
 	case !r.covers(mv.Store):
 		return false, nil
 	case mv.Kind == agentv1.MoveKind_MOVE_KIND_TRUST && r.kind == Peer:
-		return false, move.AdoptLeaf(a, mv.Node, mv.Store)
+		return false, storeupdate.AdoptLeaf(a, mv.Node, mv.Store)
 	case mv.Kind == agentv1.MoveKind_MOVE_KIND_TRUST: // more trust cannot split the ring
 		return false, nil
 	case r.kind == Rekey: // every member trusts the root of both issuers
@@ -55,7 +55,7 @@ func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err erro
 }
 
 // checkWithoutRotation refuses the moves that only a rotation makes safe.
-func checkWithoutRotation(mv move.Moving) error {
+func checkWithoutRotation(mv storeupdate.Moving) error {
 	if mv.Kind != agentv1.MoveKind_MOVE_KIND_TAKE_OVER && mv.Kind != agentv1.MoveKind_MOVE_KIND_GIVE_BACK {
 		return nil
 	}
@@ -65,7 +65,7 @@ func checkWithoutRotation(mv move.Moving) error {
 }
 
 // checkAgainstAll checks a claim against every member of the ring.
-func (g MoveGuard) checkAgainstAll(a *state.Apply, r row, mv move.Moving) error {
+func (g MoveGuard) checkAgainstAll(a *state.Apply, r row, mv storeupdate.Moving) error {
 	s := newViewLoader(a.Context(), a.Querier(), a.Now, r)
 	v, err := s.ringView(nil)
 	if err != nil {
@@ -80,7 +80,7 @@ func (g MoveGuard) checkAgainstAll(a *state.Apply, r row, mv move.Moving) error 
 }
 
 // claimedStore returns the store that a claim is for. The caller must have read the view.
-func (s *viewLoader) claimedStore(mv move.Moving) (Store, bool) {
+func (s *viewLoader) claimedStore(mv storeupdate.Moving) (Store, bool) {
 	for _, x := range s.stored[mv.Node] {
 		if x.Name == mv.Store {
 			return x, true
@@ -90,7 +90,7 @@ func (s *viewLoader) claimedStore(mv move.Moving) (Store, bool) {
 }
 
 // checkClaim returns an error if the phase or a gate refuses the claim. It is pure.
-func (g MoveGuard) checkClaim(r row, v View, s Store, mv move.Moving) error {
+func (g MoveGuard) checkClaim(r row, v View, s Store, mv storeupdate.Moving) error {
 	step, early := stepOf(r, s, mv.Kind)
 	if early != "" {
 		return fault.New(fault.Refused, "rotation-phase", "%s; the rotation of %s is in phase %s", early, shortName(r.cluster), r.phase).
@@ -173,7 +173,7 @@ func explainGates(cluster string, reasons []Reason) error {
 }
 
 // Moved records that a member which was set aside has returned.
-func (g MoveGuard) Moved(a *state.Apply, mv move.Moving) error {
+func (g MoveGuard) Moved(a *state.Apply, mv storeupdate.Moving) error {
 	r, ok, err := runningRotation(a.Context(), a.Querier(), mv.Cluster)
 	if err != nil || !ok {
 		return err
@@ -213,7 +213,7 @@ func (g MoveGuard) MayRaise(a *state.Apply, node, store string) error {
 		shortName(r.name), r.phase, r.automaticNote()).Do("wait for its end: `csm rotation status`")
 }
 
-var _ move.TrustGates = MoveGuard{}
+var _ storeupdate.TrustGates = MoveGuard{}
 
 // TrustToProve returns the additional authority whose certificates each port of a store must accept during a rotation.
 // This starts with the wave that brings the store the new anchors, and includes nodes that join later.
@@ -231,7 +231,7 @@ func (g MoveGuard) TrustToProve(a *state.Apply, node, store string) ([]string, e
 	}
 
 	if r.phase == phases.Distribute {
-		told, known, err := move.DesiredGeneration(a.Context(), a.Querier(), node, store)
+		told, known, err := storeupdate.DesiredGeneration(a.Context(), a.Querier(), node, store)
 		if err != nil {
 			return nil, err
 		}

@@ -3,7 +3,7 @@ package rotation
 import (
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
@@ -16,7 +16,7 @@ var factories = map[string]bool{"": true, "DefaultSslContextFactory": true, "PEM
 
 // keyTypeReasons returns a reason for each node that may not support certificates signed with this kind of key. Other nodes
 // prove their support by handshake before any such leaf is served.
-func keyTypeReasons(k algorithm.Key, nodes []move.Standing) (out []Reason) {
+func keyTypeReasons(k algorithm.Key, nodes []storeupdate.Standing) (out []Reason) {
 	if _, err := algorithm.Parse(string(k)); err != nil {
 		return []Reason{{Code: "algorithm",
 			Cause: cause.Cause{Code: cause.UnknownKeyType, Name: fmt.Sprintf("%.40q", k), Others: fmt.Sprint(algorithm.All())}}}

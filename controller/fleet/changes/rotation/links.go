@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -72,7 +72,7 @@ func (s *viewLoader) setStages(v *View, links map[string]ring.NodeLinks) {
 	for i := range v.Members {
 		m := &v.Members[i]
 		l := links[m.Node]
-		if n := move.StandingOf(s.standings, m.Node); n != nil {
+		if n := storeupdate.StandingOf(s.standings, m.Node); n != nil {
 			m.closing.encryption = n.Internode.GetMode()
 		}
 		m.closing.followsOrders = m.canFollowOrders(l, len(ports))
@@ -99,7 +99,7 @@ func (m Member) canFollowOrders(l ring.NodeLinks, ports int) bool {
 
 // rackWidth returns how many nodes of a rack hold different data.
 func (s *viewLoader) rackWidth() int {
-	if s.picture.WhyOneByOne(move.Placed(s.standings)) != "" {
+	if s.picture.WhyOneByOne(storeupdate.Placed(s.standings)) != "" {
 		return 1
 	}
 	return ring.WidthOf(len(s.standings))

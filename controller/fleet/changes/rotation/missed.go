@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -32,7 +32,7 @@ func (r row) effectiveAsides(ctx context.Context, q state.Querier) ([]Aside, err
 }
 
 // owedMove returns the next move of a store that missed an earlier rotation: first the current anchors, then a leaf.
-func (s *viewLoader) owedMove(missed []Aside, p move.Proven) (agentv1.MoveKind, error) {
+func (s *viewLoader) owedMove(missed []Aside, p storeupdate.Proven) (agentv1.MoveKind, error) {
 	const none = agentv1.MoveKind_MOVE_KIND_UNSPECIFIED
 	if p.Authority == "" || !slices.ContainsFunc(missed, func(x Aside) bool { return x.Node == p.Node }) {
 		return none, nil

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -14,7 +14,7 @@ import (
 // Waves moves the stores of a ring, and decides in which order and how many at once. Rollouts implements it.
 type Waves interface {
 	// Plan decides on the waves, and Begin stores them. raised holds the requests that the same command stores first.
-	Plan(in *state.Deciding, s rollout.Spec, raised []move.Request) (*resultsv1.RolloutStart, error)
+	Plan(in *state.Deciding, s rollout.Spec, raised []storeupdate.Request) (*resultsv1.RolloutStart, error)
 	Begin(a *state.Apply, start *resultsv1.RolloutStart) error
 	// Set applies a verb: pause, resume or abort. It does not change waves that have ended.
 	Set(a *state.Apply, name, verb, reason string) error

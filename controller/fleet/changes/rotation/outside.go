@@ -3,8 +3,8 @@ package rotation
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 )
 
@@ -17,7 +17,7 @@ func (s *viewLoader) membersOutsideGossip(members []Member, coordinators []ring.
 		listed[m.Node] = true
 	}
 	for _, n := range s.standings {
-		if n.Incarnation == 0 || n.Agent == record.Revoked || listed[n.Node] {
+		if n.Incarnation == 0 || n.Agent == fleetdb.Revoked || listed[n.Node] {
 			continue
 		}
 		x := Member{Name: shortName(n.Node), Node: n.Node, HostID: n.Node, Incarnation: n.Incarnation, Stores: stores[n.Node]}
@@ -28,7 +28,7 @@ func (s *viewLoader) membersOutsideGossip(members []Member, coordinators []ring.
 			x.Active, x.Version, x.Datacenter, x.Rack, x.Unprovable = c.Active, c.Version, c.Datacenter, c.Rack, whyUnprovable(n.Internode)
 			x.Up, x.State = n.Running && n.Connected, "normal" // peers do not list a coordinator, so rely on its agent
 			x.setOldLinks(links, s.now)
-		case !n.Met && slices.ContainsFunc(n.Stores, func(x move.StoreStanding) bool { return x.Installed > 0 }):
+		case !n.Met && slices.ContainsFunc(n.Stores, func(x storeupdate.StoreStanding) bool { return x.Installed > 0 }):
 			x.State, x.OldLinks, x.Waiting = "not-started", -1, true
 		default:
 			continue // it has left the ring

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
@@ -34,7 +34,7 @@ func (s *viewLoader) outgoingPeers(name string) (sums [][]byte, _ error) {
 	if err != nil || slot == nil {
 		return nil, err
 	}
-	stores, err := move.ProvenIn(s.ctx, s.q, s.r.cluster)
+	stores, err := storeupdate.ProvenIn(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +225,7 @@ func (d *decider) turnPeersBack() error {
 }
 
 // owedPeerMove returns the next move of a store that missed the replacement of its peer CA.
-func (s *viewLoader) owedPeerMove(p move.Proven) (agentv1.MoveKind, error) {
+func (s *viewLoader) owedPeerMove(p storeupdate.Proven) (agentv1.MoveKind, error) {
 	const none = agentv1.MoveKind_MOVE_KIND_UNSPECIFIED
 	if peers.SignerOf(p.Node, p.Store) == "" {
 		return none, nil
@@ -248,7 +248,7 @@ func FollowPeers(a *state.Apply, cluster string, changed []string) error {
 	if err != nil || !ok || r.kind != Peer {
 		return err
 	}
-	stores, err := move.ProvenIn(a.Context(), a.Querier(), cluster)
+	stores, err := storeupdate.ProvenIn(a.Context(), a.Querier(), cluster)
 	if err != nil {
 		return err
 	}

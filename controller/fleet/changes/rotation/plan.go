@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
@@ -182,7 +182,7 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 
 // countForeignStores counts the stores with another CA's leaves.
 func (s *viewLoader) countForeignStores() (n int, err error) {
-	standings, err := move.Standings(s.ctx, s.q, s.r.cluster, s.now)
+	standings, err := storeupdate.Standings(s.ctx, s.q, s.r.cluster, s.now)
 	for _, x := range standings {
 		for _, st := range x.Stores {
 			if st.Theirs {

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -18,7 +18,7 @@ import (
 // podJoins enrols any node as package pods does with a pod that has kept its volume.
 func podJoins() state.Module {
 	join := func(a *state.Apply, c *clusterv1.JoinPod) (*clusterv1.JoinNodeReply, error) {
-		n, err := record.ReadNode(a, c.Pod)
+		n, err := fleetdb.ReadNode(a, c.Pod)
 		if err != nil {
 			return nil, err
 		}

@@ -3,7 +3,7 @@ package rotation_test
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -14,7 +14,7 @@ func (m *member) prove(claim string) {
 	cursor, err := m.w.fleet.ProofCursor(ctx, m.name)
 	m.w.must(err)
 	tasks, prober, err := m.w.fleet.RequestProofs(ctx,
-		record.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
+		fleetdb.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: m.w.store, Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, m.w.present)
 	m.w.must(err)
 	i := slices.IndexFunc(m.w.nodes, func(n *member) bool { return n.name == prober })

@@ -1,7 +1,7 @@
 package rotation
 
 import (
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -27,7 +27,7 @@ func KeepNewCA(a *state.Apply, cluster, node, store string) error {
 	if err != nil || !ok || r.phase != phases.Reissue {
 		return err
 	}
-	return move.SetAuthority(a, node, store, r.after)
+	return storeupdate.SetAuthority(a, node, store, r.after)
 }
 
 // FollowRetire records that a ring has moved to the authority successor and retired some anchors, after the backup. The gates

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -128,7 +128,7 @@ func enterPhase(a *state.Apply, r row, to phases.Phase, message string) error {
 	now, ended := a.Now.UnixMilli(), int64(0)
 	if to.Ended() {
 		ended = now
-		a.Touch(state.Signalled, record.RunEndSignal)
+		a.Touch(state.Signalled, fleetdb.RunEndSignal)
 	}
 	if _, err := a.Exec(`UPDATE rotations SET phase = ?, rollout = '', canary = '', rounds = 0, generation = ?, phase_ms = ?, updated_ms = ?, ended_ms = ?, revision = ? WHERE name = ?`,
 		string(to), a.Index, now, now, ended, a.Index, r.name); err != nil {

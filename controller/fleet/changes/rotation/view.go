@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
@@ -36,7 +36,7 @@ type viewLoader struct {
 	// issuers maps the SHA-256 of a leaf to the name of its issuer.
 	issuers map[string]string
 	// loadStores caches the nodes in standings, and its result in stored.
-	standings []move.Standing
+	standings []storeupdate.Standing
 	picture   ring.Picture
 	stored    map[string][]Store
 	// unstoredAsides holds the members that the present command sets aside.
@@ -92,7 +92,7 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	}
 
 	// An emergency goes by rack whatever the keyspaces are.
-	if v.Wide = 1; s.picture.HasThreeRacks(move.Placed(s.standings)) {
+	if v.Wide = 1; s.picture.HasThreeRacks(storeupdate.Placed(s.standings)) {
 		v.Wide = ring.WidthOf(len(s.standings))
 	}
 	if v.Signer, err = s.signerProblem(); err != nil {
@@ -175,7 +175,7 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 		if m.Node != "" {
 			x.Name = shortName(m.Node)
 		}
-		if n := move.StandingOf(s.standings, m.Node); n != nil {
+		if n := storeupdate.StandingOf(s.standings, m.Node); n != nil {
 			x.Unprovable, x.Plaintext = whyUnprovable(n.Internode), s.r.kind == Takeover && isPlaintext(n)
 			x.Liveness = nodehealth.Node{State: n.Agent, Agent: nodehealth.Agent{Connected: n.Connected}, Running: n.Running,
 				PortsKnown: n.Internode != nil}.Liveness()
@@ -199,12 +199,12 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 	if s.stored != nil {
 		return s.stored, nil
 	}
-	standings, err := move.Standings(s.ctx, s.q, s.r.cluster, s.now)
+	standings, err := storeupdate.Standings(s.ctx, s.q, s.r.cluster, s.now)
 	if err != nil {
 		return nil, err
 	}
 	s.standings = standings
-	all, err := move.ProvenIn(s.ctx, s.q, s.r.cluster)
+	all, err := storeupdate.ProvenIn(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -217,7 +217,7 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 	}
 	out := map[string][]Store{}
 	var back [][]byte // anchors of the previous leaves
-	proven := map[string]move.Proven{}
+	proven := map[string]storeupdate.Proven{}
 	var gone [][]byte // anchors that were withdrawn
 	if s.r.phase == phases.Retire || s.r.phase == phases.Withdrawing || s.r.phase.Ended() {
 		if gone, err = trust.WithdrawnAnchors(s.ctx, s.q, s.r.trust); err != nil {
@@ -271,7 +271,7 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 }
 
 // loadIssuers fills s.issuers with the issuer of each proved leaf.
-func (s *viewLoader) loadIssuers(all map[string]move.Proven) (err error) {
+func (s *viewLoader) loadIssuers(all map[string]storeupdate.Proven) (err error) {
 	var leaves [][]byte
 	for _, p := range all {
 		if len(p.Leaf) > 0 {
@@ -293,7 +293,7 @@ func (s *viewLoader) loadIssuers(all map[string]move.Proven) (err error) {
 }
 
 // sideOfFiles returns whether the old or the new CA signed the leaf in a store's files.
-func (s *viewLoader) sideOfFiles(p move.Proven) phases.Side {
+func (s *viewLoader) sideOfFiles(p storeupdate.Proven) phases.Side {
 	switch signer := p.Authority; {
 	case s.r.kind == Peer && p.Generation > 0:
 		return s.r.sideOfPeer(p.Issuer)
@@ -309,7 +309,7 @@ func (s *viewLoader) sideOfFiles(p move.Proven) phases.Side {
 
 // portTrust returns, for each port, whether a neighbour verified that it trusts the new CA. lacks is true if the truststore
 // lacks the new anchors.
-func (s *viewLoader) portTrust(p move.Proven) (out []Port, lacks bool) {
+func (s *viewLoader) portTrust(p storeupdate.Proven) (out []Port, lacks bool) {
 	for _, g := range p.MissingTrustProofs(s.r.after, s.r.sumsAfter) {
 		lacks = lacks || g.Code == "anchor-missing"
 	}
@@ -330,7 +330,7 @@ func (s *viewLoader) portTrust(p move.Proven) (out []Port, lacks bool) {
 	return out, lacks
 }
 
-func portName(p move.PortProven) string {
+func portName(p storeupdate.PortProven) string {
 	kind := "CQL"
 	if p.Kind == agentv1.PortKind_PORT_KIND_INTERNODE {
 		kind = "internode"
@@ -439,7 +439,7 @@ func (s *viewLoader) breakingClients() ([]Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	logins, err := record.UnaffectedLogins(s.ctx, s.q, s.r.cluster, outgoing)
+	logins, err := fleetdb.UnaffectedLogins(s.ctx, s.q, s.r.cluster, outgoing)
 	if err != nil {
 		return nil, err
 	}

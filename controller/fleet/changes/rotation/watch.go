@@ -10,7 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ahead"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/restoredrift"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
@@ -100,7 +100,7 @@ func (r *Rotations) dueOfAll(ctx context.Context, q state.Querier, name string) 
 	// A wave would replace the renewals that follow a restore, and a move of trust fails with a leaf that the state does not know.
 	// The rotation of a peer CA adopts such a leaf, because its renewal may need the new CA.
 	adopts := x.kind == Peer && x.phase == phases.Distribute
-	if wait, err := ahead.IsCatchingUp(ctx, q, x.cluster); err != nil || wait && x.rollout == "" && !adopts {
+	if wait, err := restoredrift.IsCatchingUp(ctx, q, x.cluster); err != nil || wait && x.rollout == "" && !adopts {
 		return nil, err
 	}
 	v, err := newViewLoader(ctx, q, r.clock.Now(), x).phaseView(r.waves)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
@@ -17,7 +17,7 @@ type Rollouts struct{}
 var _ Waves = Rollouts{}
 
 // Plan decides on a rollout that belongs to the rotation.
-func (Rollouts) Plan(in *state.Deciding, s rollout.Spec, raised []move.Request) (*resultsv1.RolloutStart, error) {
+func (Rollouts) Plan(in *state.Deciding, s rollout.Spec, raised []storeupdate.Request) (*resultsv1.RolloutStart, error) {
 	return rollout.DecideStart(in, s, raised)
 }
 

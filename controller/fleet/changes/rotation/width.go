@@ -3,14 +3,14 @@ package rotation
 import (
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 )
 
 // paceNote returns the plan's note on how many nodes get a leaf at once.
 func (s *viewLoader) paceNote() string {
-	if why := s.picture.WhyOneByOne(move.Placed(s.standings)); why != "" {
+	if why := s.picture.WhyOneByOne(storeupdate.Placed(s.standings)); why != "" {
 		return "new certificates go to one node after the other: " + why
 	}
 

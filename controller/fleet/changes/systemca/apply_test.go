@@ -14,7 +14,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
@@ -77,7 +77,7 @@ var controllers = []string{"csm1", "csm2", "csm3"}
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	return newWorldOn(t, statetest.New(t, fleettables.Complete(members.Module(), keyring.Module(), authority.Module(),
-		ledger.Module(authority.Issuers{}, move.Guard), registry.Module(), joining.Module(), access.Module(), systemca.Module())...))
+		ledger.Module(authority.Issuers{}, storeupdate.Guard), registry.Module(), joining.Module(), access.Module(), systemca.Module())...))
 }
 
 func newWorldOn(t *testing.T, l *statetest.Log) *world {

@@ -16,7 +16,7 @@ import (
 
 	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -65,7 +65,7 @@ type obstacle struct {
 
 var (
 	frozen = obstacle{"frozen", "the system is frozen", func(k *beings) {
-		k.must(k.fleet.Freeze(ctx, record.System, "audit", time.Time{}, "test"))
+		k.must(k.fleet.Freeze(ctx, fleetdb.System, "audit", time.Time{}, "test"))
 	}}
 	pausedByMe = obstacle{"paused", "an operator paused it", func(k *beings) {
 		_, err := k.Control(ctx, k.rotation, "pause", "pager", "test")

@@ -9,7 +9,7 @@ import (
 
 	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
@@ -97,7 +97,7 @@ func (k *beings) refuseStarts() {
 	refuse("bad-root", func(c *clusterv1.StartSystemRotation) { c.Root.Certificate = k.root(0).Raw })
 	refuse("bad-root", func(c *clusterv1.StartSystemRotation) { c.Root.Parent = "" })
 
-	k.must(k.fleet.Freeze(ctx, record.System, "audit", k.log.Clock.Now().Add(time.Minute), "test"))
+	k.must(k.fleet.Freeze(ctx, fleetdb.System, "audit", k.log.Clock.Now().Add(time.Minute), "test"))
 	k.refused(k.propose(other), "gate-frozen")
 	k.log.Clock.Advance(2 * time.Minute)
 }

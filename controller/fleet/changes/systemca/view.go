@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -48,7 +48,7 @@ type sightingRow struct {
 func loadView(ctx context.Context, q state.Querier, now time.Time, r row) (View, error) {
 	s := &viewLoader{ctx: ctx, q: q, now: now, r: r, sums: map[phases.Side]string{}}
 	v := View{Now: now, Phase: r.phase, Paused: r.paused, Turn: r.turn, KeyLost: r.keyLost()}
-	if z, err := freeze.At(ctx, q, record.System, now); err != nil {
+	if z, err := freeze.At(ctx, q, fleetdb.System, now); err != nil {
 		return v, err
 	} else if z != nil {
 		v.Frozen = z.Describe()

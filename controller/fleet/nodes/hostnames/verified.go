@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -74,7 +74,7 @@ func ByNode(missing []Missing, matches func(Missing) bool) map[string][]string {
 // LackingAddresses says which addresses the first certificate of a port would lack, and how to add them. The agent would refuse it.
 func (n Node) LackingAddresses() (addresses, command string) {
 	var needed, missing []string
-	file := tlschange.FromProto(n.Instance.Migration.GetFile())
+	file := nodeconfig.FromProto(n.Instance.Migration.GetFile())
 	if file != nil && !file.Internode.AcceptsTLS() {
 		needed = append(needed, n.Instance.ListenAddress, n.Instance.BroadcastAddress)
 	}

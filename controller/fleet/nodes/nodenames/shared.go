@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // SharedSchema holds the names under which clients reach any node of a cluster. owner is the resource that needs the name.
@@ -37,7 +37,7 @@ func Shared(ctx context.Context, q state.Querier, cluster string) ([]string, err
 // WithShared returns the names of a store's certificate: the node's own, and those that its cluster shares. The
 // internode store gets no shared name.
 func (n Names) WithShared(ctx context.Context, q state.Querier, cluster, store string) (Names, error) {
-	if store == "internode" || tlschange.PeerTrustOfStore(store) != tlschange.NoPeerCA {
+	if store == "internode" || nodeconfig.PeerTrustOfStore(store) != nodeconfig.NoPeerCA {
 		return n, nil
 	}
 	shared, err := Shared(ctx, q, cluster)

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -32,7 +32,7 @@ func (s Sources) ClosedPaths(ctx context.Context, cluster string) (out []Risk) {
 	reporters := map[string][]string{}
 	for _, n := range nodes {
 		for _, f := range n.Instance.GetFindings() {
-			if f.Code == code && n.State == record.Active {
+			if f.Code == code && n.State == fleetdb.Active {
 				reporters[f.Message] = append(reporters[f.Message], n.Name)
 			}
 		}

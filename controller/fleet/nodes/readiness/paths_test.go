@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -16,7 +16,7 @@ func TestClosedPathsAreGroupedAndLimited(t *testing.T) {
 		instance.Findings = append(instance.Findings,
 			&agentv1.Finding{Code: "peer-unreachable", Message: fmt.Sprintf("the agent cannot reach 10.1.0.%d:7000: timed out", i+3)})
 	}
-	nodes := facts{{Name: "n1", State: record.Active, Instance: instance}, {Name: "n2", State: record.Active, Instance: instance},
+	nodes := facts{{Name: "n1", State: fleetdb.Active, Instance: instance}, {Name: "n2", State: fleetdb.Active, Instance: instance},
 		{Name: "n3", State: "revoked", Instance: instance}, {Name: "n4"}}
 
 	got := readiness.Sources{Fleet: nodes}.ClosedPaths(t.Context(), "tenants/t/clusters/c")

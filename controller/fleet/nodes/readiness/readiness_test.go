@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -67,7 +67,7 @@ func TestAllPagesOfTheInventoryAreJudgedWithTheirNode(t *testing.T) {
 	inv := &inventory{}
 	for _, n := range []string{"a", "b", "c"} {
 		name := "tenants/t/clusters/c/nodes/" + n
-		f = append(f, registry.NodeFacts{Name: name, State: record.Active, Connected: true, Instance: &agentv1.InstanceFacts{},
+		f = append(f, registry.NodeFacts{Name: name, State: fleetdb.Active, Connected: true, Instance: &agentv1.InstanceFacts{},
 			Stores: []*agentv1.StoreFacts{{Store: "node", KeystorePath: "/k", LeafSha256: sum[:], Anchors: [][]byte{sum[:]}}}})
 		inv.all = append(inv.all, ledger.Found{Node: name, Path: "/k", SHA256: hex.EncodeToString(sum[:]), DER: der, HasPrivateKey: true})
 	}

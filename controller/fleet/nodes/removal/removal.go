@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -154,7 +154,7 @@ func announce(a *state.Apply, cluster string, messages []string) error {
 	if len(messages) == 0 {
 		return nil
 	}
-	return record.RaiseAlarm(a, "removal-proposed", cluster, strings.Join(messages, "; "))
+	return fleetdb.RaiseAlarm(a, "removal-proposed", cluster, strings.Join(messages, "; "))
 }
 
 func (r Proposal) insert(a *state.Apply, cluster string) error {

@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -162,7 +162,7 @@ func (s service) read(ctx context.Context, cluster string) (protection.Cluster, 
 	return state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) (protection.Cluster, error) {
 		found, err := state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM clusters WHERE name = ?`, cluster).Scan(new(int)))
 		if !found {
-			return protection.Cluster{}, cmp.Or(err, record.NoCluster(cluster))
+			return protection.Cluster{}, cmp.Or(err, fleetdb.NoCluster(cluster))
 		}
 		return protection.ReadCluster(ctx, q, cluster, s.env.Clock.Now())
 	})

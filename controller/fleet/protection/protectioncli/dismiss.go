@@ -6,8 +6,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func dismissCommand(a *cli.App) *cobra.Command {
@@ -23,9 +23,9 @@ func dismissCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-func dismissalView(_ *cli.Session, d api.Dismissal) ui.View {
+func dismissalView(_ *cli.Session, d api.Dismissal) term.View {
 	if d.Notice == "" {
-		return ui.View{Text: resource.Last(d.Cluster) + " has no notice of a reopening.\n"}
+		return term.View{Text: resource.Last(d.Cluster) + " has no notice of a reopening.\n"}
 	}
-	return ui.View{Prose: true, Text: "Dismissed: " + ui.OneLine(d.Notice) + "\n"}
+	return term.View{Prose: true, Text: "Dismissed: " + term.OneLine(d.Notice) + "\n"}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -209,7 +209,7 @@ func ask(s *cli.Session, request op.Request[api.ClusterProtections],
 func describeChanges(changes []api.KeyChange) string {
 	var parts []string
 	for _, c := range changes {
-		parts = append(parts, tlschange.KeyChange{Section: c.Section, Key: c.Key, To: c.To}.String())
+		parts = append(parts, nodeconfig.KeyChange{Section: c.Section, Key: c.Key, To: c.To}.String())
 	}
 	return strings.Join(parts, ", ")
 }

@@ -9,15 +9,15 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // maxNotes keeps the answer on one screen if many nodes have the same problem.
 const maxNotes = 5
 
-func view(s *cli.Session, p api.ClusterProtections) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "PROTECTION"}, {Name: "REQUIRED"}, {Name: "STATE"}, {Name: "LAST TRIED"}}}
+func view(s *cli.Session, p api.ClusterProtections) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "PROTECTION"}, {Name: "REQUIRED"}, {Name: "STATE"}, {Name: "LAST TRIED"}}}
 	for _, x := range p.Protections {
 		state, tried := x.State, x.Untested
 		switch {
@@ -32,17 +32,17 @@ func view(s *cli.Session, p api.ClusterProtections) ui.View {
 	}
 
 	if id := resource.Last(p.Cluster); !slices.ContainsFunc(p.Protections, func(x api.Protection) bool { return x.Required }) {
-		return ui.View{Table: t, Note: portNotes(p) +
+		return term.View{Table: t, Note: portNotes(p) +
 			"`csm cluster secure " + id + "` turns them on. `csm protection keep " + id + "` requires those that are on."}
 	}
-	return ui.View{Table: t, Note: strings.TrimSpace(doorNotes(p) + notes(s, p))}
+	return term.View{Table: t, Note: strings.TrimSpace(doorNotes(p) + notes(s, p))}
 }
 
 // portNotes names the ports that are open or unknown in a cluster without protections.
 func portNotes(p api.ClusterProtections) (text string) {
 	for _, d := range p.OpenDoors {
 		if !slices.ContainsFunc(p.Protections, func(x api.Protection) bool { return x.Name == d.Name }) {
-			text += ui.OneLine("Open: "+d.Message+"; "+d.Remedy) + "\n"
+			text += term.OneLine("Open: "+d.Message+"; "+d.Remedy) + "\n"
 		}
 	}
 	return text
@@ -55,7 +55,7 @@ func doorNotes(p api.ClusterProtections) (text string) {
 		nodes["internode "+cmp.Or(x.Internode, "unknown")+", CQL "+cmp.Or(x.CQL, "unknown")]++
 	}
 	for _, groups := range slices.Sorted(maps.Keys(nodes)) {
-		text += fmt.Sprintf("Key exchange on %d of %d nodes: %s\n", nodes[groups], p.Nodes, ui.OneLine(groups))
+		text += fmt.Sprintf("Key exchange on %d of %d nodes: %s\n", nodes[groups], p.Nodes, term.OneLine(groups))
 	}
 
 	for _, d := range p.OpenDoors {
@@ -64,13 +64,13 @@ func doorNotes(p api.ClusterProtections) (text string) {
 			return fmt.Sprint("port-", x.Port) == d.Name && !x.Accepted && x.Access != "read-only"
 		}
 		if !slices.ContainsFunc(p.Protections, isRequired) && !slices.ContainsFunc(p.Ports, hasCondition) {
-			text += ui.OneLine("Still open: "+d.Message+"; "+d.Remedy) + "\n"
+			text += term.OneLine("Still open: "+d.Message+"; "+d.Remedy) + "\n"
 		}
 	}
 	return text
 }
 
-func repairView(s *cli.Session, weaker int, p api.ClusterProtections) ui.View {
+func repairView(s *cli.Session, weaker int, p api.ClusterProtections) term.View {
 	text := fmt.Sprintf("Repaired the settings of %d of %d weakened nodes. No node was restarted.\n", max(weaker-len(p.WeakerFiles), 0), weaker)
 	if weaker == 0 {
 		text = "No agent reports a weaker cassandra.yaml.\n"
@@ -78,7 +78,7 @@ func repairView(s *cli.Session, weaker int, p api.ClusterProtections) ui.View {
 	if more := notes(s, p); more != "" {
 		text += more + "\n"
 	}
-	return ui.View{Prose: true, Text: text}
+	return term.View{Prose: true, Text: text}
 }
 
 func notes(s *cli.Session, p api.ClusterProtections) string {

@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // Detect returns the commands that bring the reopenings of a cluster up to date with its agents' reports.
@@ -59,14 +59,14 @@ func Detect(ctx context.Context, q state.Querier, cluster string, now time.Time)
 }
 
 func letsNoStrangerIn(name string) bool {
-	p := tlschange.ProtectionNamed(name)
+	p := nodeconfig.ProtectionNamed(name)
 	return p.Loss != "" && p.Exposure.Rank == 0
 }
 
 // earliestStart returns when Cassandra started, if only a start can lose one of the protections. The controllers may hear of it
 // much later.
 func earliestStart(ctx context.Context, q state.Querier, node string, lost []string, now time.Time) (time.Time, error) {
-	needsRestart := func(name string) bool { return !tlschange.ProtectionNamed(name).IsLive }
+	needsRestart := func(name string) bool { return !nodeconfig.ProtectionNamed(name).IsLive }
 	if !slices.ContainsFunc(lost, needsRestart) {
 		return now, nil
 	}

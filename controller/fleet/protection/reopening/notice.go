@@ -9,7 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
@@ -70,16 +70,16 @@ func (s span) notice(cluster string) health.Condition {
 }
 
 // worstExposure includes the lesser ones.
-func (s span) worstExposure() tlschange.Exposure {
+func (s span) worstExposure() nodeconfig.Exposure {
 	if slices.Contains(s.exposed, protection.PortsClosed) {
-		e := tlschange.ProtectionNamed(tlschange.JMXClosed).Exposure
+		e := nodeconfig.ProtectionNamed(nodeconfig.JMXClosed).Exposure
 		e.Risk = "anyone who reached the open port could command the node, and through it read its data and keys"
 		return e
 	}
 
-	worst := tlschange.Exposure{Risk: "strangers may have reached it", Advice: "check what happened in that time"}
+	worst := nodeconfig.Exposure{Risk: "strangers may have reached it", Advice: "check what happened in that time"}
 	for _, name := range s.exposed {
-		if e := tlschange.ProtectionNamed(name).Exposure; e.Rank > worst.Rank {
+		if e := nodeconfig.ProtectionNamed(name).Exposure; e.Rank > worst.Rank {
 			worst = e
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -121,7 +121,7 @@ func union(a, b []string) []string {
 // applyRecord does nothing if the state already says so, because two leaders may propose the same.
 func applyRecord(a *state.Apply, c *clusterv1.RecordReopening) (*clusterv1.Empty, error) {
 	a.Routine()
-	if err := record.ScopeExists(a, c.Cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, c.Cluster); err != nil {
 		return nil, err
 	}
 	all, err := Read(a.Context(), a.Querier(), c.Cluster)
@@ -176,7 +176,7 @@ func (r *Reopening) add(lost []string, startMs int64, now time.Time) {
 }
 
 func applyDismiss(a *state.Apply, c *clusterv1.DismissReopenings) (*clusterv1.Empty, error) {
-	if err := record.ScopeExists(a, c.Cluster); err != nil {
+	if err := fleetdb.ScopeExists(a, c.Cluster); err != nil {
 		return nil, err
 	}
 	all, err := Read(a.Context(), a.Querier(), c.Cluster)

@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -65,7 +65,7 @@ func (w NodesWithRoles) Facts(ctx context.Context, cluster string) ([]registry.N
 	}
 
 	if s, err := w.Roles.ifRunning(ctx, cluster, nodes); err == nil && s.DefaultPassword != nil && *s.DefaultPassword {
-		lost := &agentv1.ProtectionProof{Name: tlschange.NoDefaultPassword, Result: agentv1.ProtectionResult_PROTECTION_RESULT_LOST}
+		lost := &agentv1.ProtectionProof{Name: nodeconfig.NoDefaultPassword, Result: agentv1.ProtectionResult_PROTECTION_RESULT_LOST}
 		for i, n := range nodes {
 			if n.Instance != nil {
 				nodes[i].Instance = &agentv1.InstanceFacts{Migration: &agentv1.MigrationFacts{

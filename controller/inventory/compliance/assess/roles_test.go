@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 type fixedNodes []registry.NodeFacts
@@ -39,7 +39,7 @@ func TestADefaultPasswordCountsFromRolesOrFromAnAgent(t *testing.T) {
 		read := RoleReader(func(context.Context, string) (systemauth.Summary, error) {
 			return systemauth.Summary{DefaultPassword: c.stored}, nil
 		})
-		proof := &agentv1.ProtectionProof{Name: tlschange.NoDefaultPassword, Result: c.proof, Time: timestamppb.New(now.Add(-c.age))}
+		proof := &agentv1.ProtectionProof{Name: nodeconfig.NoDefaultPassword, Result: c.proof, Time: timestamppb.New(now.Add(-c.age))}
 		nodes := make(fixedNodes, 1)
 		nodes[0].State, nodes[0].Instance = "active", &agentv1.InstanceFacts{Running: true,
 			Migration: &agentv1.MigrationFacts{Proofs: &agentv1.ProtectionProofs{Proofs: []*agentv1.ProtectionProof{proof}}}}

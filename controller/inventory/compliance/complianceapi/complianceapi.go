@@ -16,8 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
@@ -26,13 +26,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobsapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -106,7 +106,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		},
 		Loops: []feature.Loop{
 			{Name: "assess compliance", AfterRestore: feature.Local, Leader: true, ByTenant: true, Every: time.Minute,
-				Wake: []string{record.RunEndSignal}, Run: s.assessDue},
+				Wake: []string{fleetdb.RunEndSignal}, Run: s.assessDue},
 			{Name: "follow remediations", AfterRestore: feature.Held, Leader: true, ByTenant: true, Every: 2 * time.Second,
 				Run: s.remedies.Follow},
 			{Name: "start remediations", AfterRestore: feature.Held, Leader: true, Every: time.Minute, Run: s.remedies.Automate},
@@ -149,7 +149,7 @@ func (s *service) assessDue(ctx context.Context) error {
 	var tenants []string
 	due := false
 	for id, standing := range all {
-		if duty.Covers(ctx, resource.Tenant(id)) {
+		if tenantscope.Covers(ctx, resource.Tenant(id)) {
 			tenants, due = append(tenants, id), due || isDue(s.env.Clock.Now(), standing.Assessed, runEnds[id], s.lastPass)
 		}
 	}

@@ -15,9 +15,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm compliance` command.
@@ -60,7 +60,7 @@ func printStatus(s *cli.Session, v api.Assessment, raw json.RawMessage, args []s
 	if v.Time.IsZero() {
 		return fault.New(fault.NotFound, "no-assessment", "the tenant has not been assessed yet").Do("run `csm compliance assess`")
 	}
-	view := ui.View{Object: raw, Table: profileTable(v.Profiles), Note: fmt.Sprintf("Assessed %s. %s", s.Ago(v.Time), v.Disclaimer)}
+	view := term.View{Object: raw, Table: profileTable(v.Profiles), Note: fmt.Sprintf("Assessed %s. %s", s.Ago(v.Time), v.Disclaimer)}
 	if len(args) == 0 {
 		return s.Print(view)
 	}
@@ -91,8 +91,8 @@ func pick[T any](what, id string, all []T, idOf func(T) string) (none T, err err
 		Do("use %s", strings.Join(ids, ", "))
 }
 
-func profileTable(all []api.ProfileResult) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "PROFILE"}, {Name: "TITLE"}, {Name: "RESULT"}, {Name: "MET", Right: true},
+func profileTable(all []api.ProfileResult) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "PROFILE"}, {Name: "TITLE"}, {Name: "RESULT"}, {Name: "MET", Right: true},
 		{Name: "NOT MET", Right: true}, {Name: "UNKNOWN", Right: true}, {Name: "ENFORCED"}}}
 	for _, p := range all {
 		t.Add(p.ID, p.Title, p.Result, strconv.Itoa(p.Tally.Met), strconv.Itoa(p.Tally.NotMet), strconv.Itoa(p.Tally.Unknown),
@@ -101,8 +101,8 @@ func profileTable(all []api.ProfileResult) *ui.Table {
 	return t
 }
 
-func controlTable(all []api.ControlResult) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROL"}, {Name: "RESULT"}, {Name: "TITLE"}, {Name: "REASON"}}}
+func controlTable(all []api.ControlResult) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "CONTROL"}, {Name: "RESULT"}, {Name: "TITLE"}, {Name: "REASON"}}}
 	for _, c := range all {
 		t.Add(c.ID, c.Result, c.Title, shortReason(c))
 	}
@@ -144,8 +144,8 @@ func resume(a *cli.App) *cobra.Command {
 	})
 }
 
-func settingsView(_ *cli.Session, v api.ComplianceSettings) ui.View {
-	var p ui.Pairs
+func settingsView(_ *cli.Session, v api.ComplianceSettings) term.View {
+	var p term.Pairs
 	p.Add("enforced", "%s", cmp.Or(strings.Join(v.Enforced, ", "), "none"))
 	p.Add("automatic", "%s", cmp.Or(strings.Join(v.Automatic, ", "), "none"))
 	p.Add("budget", "%d in 24 hours", v.Budget)
@@ -155,5 +155,5 @@ func settingsView(_ *cli.Session, v api.ComplianceSettings) ui.View {
 	if v.StoppedBy != "" {
 		p.Add("stopped", "%s failed; continue with `csm compliance resume`", resource.Last(v.StoppedBy))
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
@@ -27,7 +27,7 @@ func attest(a *cli.App) *cobra.Command {
 	f.Var(&span, "ttl", "lifetime of the attestation, at most 366d")
 	text := f.String("evidence", "", "what you checked, and where the records are")
 	withdraw := f.Bool("withdraw", false, "withdraw the attestation")
-	view := func(s *cli.Session, v api.ControlResult) ui.View { return ui.View{Pairs: evidence(s, v, nil)} }
+	view := func(s *cli.Session, v api.ControlResult) term.View { return term.View{Pairs: evidence(s, v, nil)} }
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if f.Changed("ttl") == *withdraw || f.Changed("evidence") == *withdraw {
 			return fault.New(fault.Invalid, "usage", "give both --ttl and --evidence, or only --withdraw")
@@ -52,7 +52,7 @@ func shortReason(c api.ControlResult) string {
 	return c.Reason
 }
 
-func evidence(s *cli.Session, c api.ControlResult, rules []api.RuleResult) (p ui.Pairs) {
+func evidence(s *cli.Session, c api.ControlResult, rules []api.RuleResult) (p term.Pairs) {
 	p.Add("control", "%s: %s", c.ID, c.Title)
 	p.Add("result", "%s", c.Result)
 	if c.Reason != "" {

@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // failingResults holds the results that each value of --fail-on refuses.
@@ -78,7 +78,7 @@ func checkAge(age time.Duration, notAssessed error) error {
 	if notAssessed == nil || age <= maxAge {
 		return nil
 	}
-	return fault.New(fault.Stale, "assessment-outdated", "the assessment is %s old, and no new one was made: %v", ui.Span(age), notAssessed).
+	return fault.New(fault.Stale, "assessment-outdated", "the assessment is %s old, and no new one was made: %v", term.Span(age), notAssessed).
 		Do("run `csm compliance assess`, which needs the permission assessment:run")
 }
 

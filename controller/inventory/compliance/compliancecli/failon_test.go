@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func TestAnOutdatedAssessmentDoesNotPass(t *testing.T) {
@@ -22,7 +22,7 @@ func TestAnOutdatedAssessmentDoesNotPass(t *testing.T) {
 
 func TestTheWaitForAnAssessmentEndsWithoutATimeoutFlag(t *testing.T) {
 	root := cli.Root()
-	s := &cli.Session{Global: ui.Of(root), Cmd: root}
+	s := &cli.Session{Global: term.Of(root), Cmd: root}
 	root.SetContext(t.Context())
 	if err := errors.Join(root.ParseFlags(nil), limitWait(s)); err != nil {
 		t.Fatal(err)
@@ -30,7 +30,7 @@ func TestTheWaitForAnAssessmentEndsWithoutATimeoutFlag(t *testing.T) {
 
 	ctx, cancel := s.WaitContext()
 	defer cancel()
-	if _, limited := ctx.Deadline(); !limited || s.Timeout != ui.DefaultTimeout {
-		t.Errorf("got a deadline: %t, after %s; want one after %s", limited, s.Timeout, ui.DefaultTimeout)
+	if _, limited := ctx.Deadline(); !limited || s.Timeout != term.DefaultTimeout {
+		t.Errorf("got a deadline: %t, after %s; want one after %s", limited, s.Timeout, term.DefaultTimeout)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // FindingCommand returns the `csm compliance finding` command.
@@ -57,8 +57,8 @@ func listFindings(a *cli.App) *cobra.Command {
 	})
 }
 
-func findingsView(s *cli.Session, all []api.RiskFinding) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "FINDING"}, {Name: "RISK", Right: true}, {Name: "RULE"}, {Name: "SUBJECT"},
+func findingsView(s *cli.Session, all []api.RiskFinding) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "FINDING"}, {Name: "RISK", Right: true}, {Name: "RULE"}, {Name: "SUBJECT"},
 		{Name: "OWNER"}, {Name: "STATE"}, {Name: "REMEDY"}, {Name: "PROBLEM"}}}
 	for _, f := range all {
 		remedy := cmp.Or(f.Remedy, &api.ProposedStep{Action: "-"})
@@ -67,7 +67,7 @@ func findingsView(s *cli.Session, all []api.RiskFinding) ui.View {
 		}
 		t.Add(resource.Last(f.Name), strconv.Itoa(f.Risk), f.Rule, f.Label, cmp.Or(f.Owner, "-"), f.State, remedy.Action, f.Problem)
 	}
-	return ui.View{Table: t, Note: listNote(s)}
+	return term.View{Table: t, Note: listNote(s)}
 }
 
 // listNote says what the list lacks. It is empty if the assessment cannot be read, as for all tenants at once.
@@ -113,15 +113,15 @@ func closeFinding(a *cli.App) *cobra.Command {
 			return err
 		}
 		return cli.PrintSend(s, op.CloseFinding(findingName(s, args[0]), api.FindingClosure{Reason: s.Reason}),
-			func(_ *cli.Session, f api.RiskFinding) (v ui.View) {
+			func(_ *cli.Session, f api.RiskFinding) (v term.View) {
 				v.Pairs.Add("closed", "%s (%s)", f.Problem, f.Label)
 				return v
 			})
 	})
 }
 
-func findingView(s *cli.Session, f api.RiskFinding) ui.View {
-	var p ui.Pairs
+func findingView(s *cli.Session, f api.RiskFinding) term.View {
+	var p term.Pairs
 	p.Add("finding", "%s, %s, since %s", resource.Last(f.Name), f.State, s.At(f.CreateTime))
 	p.Add("problem", "%s", f.Problem)
 	p.Add("rule", "%s, which requires: %s", f.Rule, f.Title)
@@ -147,5 +147,5 @@ func findingView(s *cli.Session, f api.RiskFinding) ui.View {
 	if f.Remedy != nil {
 		p.Add("remedy", "%s, with `csm compliance finding remediate %s`", f.Remedy.Action, resource.Last(f.Name))
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func profileName(s *cli.Session, arg string) string {
@@ -22,8 +22,8 @@ func profile(a *cli.App) *cobra.Command {
 	get := a.Run(&cobra.Command{Use: "get PROFILE", Short: "Print a profile as YAML", Args: cobra.ExactArgs(1),
 		Long: "The profile baseline defines all built-in rules.", Example: "  csm compliance profile get pci-dss"},
 		func(s *cli.Session, args []string) error {
-			return cli.PrintGet(s, op.GetComplianceProfile(profileName(s, args[0])), func(_ *cli.Session, v api.ComplianceProfile) ui.View {
-				return ui.View{Text: v.Document}
+			return cli.PrintGet(s, op.GetComplianceProfile(profileName(s, args[0])), func(_ *cli.Session, v api.ComplianceProfile) term.View {
+				return term.View{Text: v.Document}
 			})
 		})
 	remove := a.Run(&cobra.Command{Use: "delete PROFILE", Short: "Delete a profile of the tenant", Args: cobra.ExactArgs(1),
@@ -35,7 +35,7 @@ func profile(a *cli.App) *cobra.Command {
 }
 
 func listProfiles(s *cli.Session, _ []string) error {
-	columns := []ui.Column{{Name: "PROFILE"}, {Name: "TITLE"}, {Name: "BUILT IN"}}
+	columns := []term.Column{{Name: "PROFILE"}, {Name: "TITLE"}, {Name: "BUILT IN"}}
 	return cli.PrintList(s, op.ListComplianceProfiles(s.TenantName()), columns, func(p api.ComplianceProfile) []string {
 		return []string{resource.Last(p.Name), p.Title, cli.YesNo(p.BuiltIn)}
 	})
@@ -53,8 +53,8 @@ func setProfile(a *cli.App) *cobra.Command {
 			return err
 		}
 		r := op.SetComplianceProfile(profileName(s, args[0]), api.ComplianceDocument{Document: string(text), File: filepath.Base(file)})
-		return cli.PrintConfirmed(s, r, func(*cli.Session, api.ComplianceProfile) ui.View {
-			return ui.View{Text: "saved profile " + args[0] + "; `csm compliance assess` applies it now\n"}
+		return cli.PrintConfirmed(s, r, func(*cli.Session, api.ComplianceProfile) term.View {
+			return term.View{Text: "saved profile " + args[0] + "; `csm compliance assess` applies it now\n"}
 		})
 	})
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func remediate(a *cli.App) *cobra.Command {
@@ -49,12 +49,12 @@ func listRemediations(a *cli.App) *cobra.Command {
 	})
 }
 
-func remediationsView(s *cli.Session, all []api.Remediation) ui.View {
+func remediationsView(s *cli.Session, all []api.Remediation) term.View {
 	slices.SortStableFunc(all, func(a, b api.Remediation) int { return b.StartTime.Compare(a.StartTime) })
-	t := &ui.Table{Columns: []ui.Column{{Name: "REMEDIATION"}, {Name: "STATE"}, {Name: "RULE"}, {Name: "TARGET"}, {Name: "BY"},
+	t := &term.Table{Columns: []term.Column{{Name: "REMEDIATION"}, {Name: "STATE"}, {Name: "RULE"}, {Name: "TARGET"}, {Name: "BY"},
 		{Name: "STARTED"}, {Name: "DETAIL"}}}
 	for _, r := range all {
 		t.Add(resource.Last(r.Name), r.State, r.Rule, cli.Short(r.Target), resource.ActorName(r.Actor), s.Ago(r.StartTime), r.Detail)
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }

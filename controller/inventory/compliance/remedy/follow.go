@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -30,7 +30,7 @@ const (
 func (r *Remedies) Follow(ctx context.Context) error {
 	running, err := state.Read(ctx, r.Env.Store, compliance.ReadRunning)
 	for _, m := range running {
-		if !duty.Covers(ctx, resource.Parent(m.Name)) {
+		if !tenantscope.Covers(ctx, resource.Parent(m.Name)) {
 			continue
 		}
 		result, detail, readErr := r.progress(ctx, m)

@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func capacity(a *cli.App) *cobra.Command {
@@ -25,8 +25,8 @@ func capacity(a *cli.App) *cobra.Command {
 	})
 }
 
-func capacityView(_ *cli.Session, r api.CapacityForecast) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "RESOURCE"}, {Name: "SERIES"}, {Name: "NOW", Right: true},
+func capacityView(_ *cli.Session, r api.CapacityForecast) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "RESOURCE"}, {Name: "SERIES"}, {Name: "NOW", Right: true},
 		{Name: "LIMIT", Right: true}, {Name: "UNIT"}, {Name: "REACHED"}, {Name: "90% INTERVAL"}}}
 	for _, l := range r.Limits {
 		bound := "-"
@@ -36,7 +36,7 @@ func capacityView(_ *cli.Session, r api.CapacityForecast) ui.View {
 		reached, interval := outlook(l)
 		t.Add(l.Resource, l.Series, number(l.Value), bound, l.Unit, reached, interval)
 	}
-	return ui.View{Table: t, Note: describePeak(r.Renewals)}
+	return term.View{Table: t, Note: describePeak(r.Renewals)}
 }
 
 func number(v float64) string { return strconv.FormatFloat(math.Round(v*100)/100, 'f', -1, 64) }

@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm inventory forecast` command. Without a verb it forecasts renewals.
@@ -58,7 +58,7 @@ func renewals(a *cli.App, use, short string) *cobra.Command {
 		}
 		text := describeRenewals(r.Renewals) + fmt.Sprintf("Renewals due within %d days: %d. Pass: %d. Fail: %d. At risk: %d.\n",
 			days, r.Rehearsed, r.Rehearsed-r.Fails-r.AtRisk, r.Fails, r.AtRisk)
-		if err := s.Print(ui.View{Object: body, Prose: true, Text: text}); err != nil || r.Fails+r.AtRisk == 0 {
+		if err := s.Print(term.View{Object: body, Prose: true, Text: text}); err != nil || r.Fails+r.AtRisk == 0 {
 			return err
 		}
 		return fault.New(fault.Differs, "renewals-at-risk", "%d of %d renewals are expected to fail", r.Fails+r.AtRisk, r.Rehearsed).
@@ -72,7 +72,7 @@ func describeRenewals(all []api.RenewalForecast) string {
 		fmt.Fprintf(&b, "%-8s %s, store %s: due %s, expires %s\n", r.Verdict, resource.Short(r.Node), resource.Last(r.Name),
 			date(r.DueTime), date(r.NotAfter))
 		for _, c := range r.Causes {
-			fmt.Fprintf(&b, "         reason: %s\n         remedy: %s\n", ui.OneLine(c.Message), ui.OneLine(c.Remedy))
+			fmt.Fprintf(&b, "         reason: %s\n         remedy: %s\n", term.OneLine(c.Message), term.OneLine(c.Remedy))
 		}
 	}
 	return b.String()
@@ -85,20 +85,20 @@ func anomalies(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, _ []string) error { return cli.PrintGet(s, op.GetRates(scopeOf(s)), anomaliesView) })
 }
 
-func anomaliesView(_ *cli.Session, r api.RateReport) ui.View {
+func anomaliesView(_ *cli.Session, r api.RateReport) term.View {
 	switch {
 	case r.Learning:
-		return ui.View{Text: "The detector is still learning. It needs 12 hours of samples.\n"}
+		return term.View{Text: "The detector is still learning. It needs 12 hours of samples.\n"}
 	case len(r.Anomalies) == 0:
-		return ui.View{Text: "No rate was unusual in the last 14 days.\n"}
+		return term.View{Text: "No rate was unusual in the last 14 days.\n"}
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "TIME"}, {Name: "RESOURCE"}, {Name: "SERIES"}, {Name: "IN 5 MIN", Right: true},
+	t := &term.Table{Columns: []term.Column{{Name: "TIME"}, {Name: "RESOURCE"}, {Name: "SERIES"}, {Name: "IN 5 MIN", Right: true},
 		{Name: "USUAL", Right: true}, {Name: "SCORE", Right: true}}}
 	for _, x := range r.Anomalies {
 		t.Add(x.StartTime.UTC().Format(time.RFC3339), x.Resource, x.Series, fmt.Sprintf("%.0f", x.Count),
 			fmt.Sprintf("%.1f", x.Usual), fmt.Sprintf("%.2f", x.Score))
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func accuracy(a *cli.App) *cobra.Command {
@@ -111,8 +111,8 @@ func accuracy(a *cli.App) *cobra.Command {
 	})
 }
 
-func accuracyView(_ *cli.Session, r api.ForecastAccuracy) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "METHOD"}, {Name: "PRECISION", Right: true}, {Name: "RECALL", Right: true},
+func accuracyView(_ *cli.Session, r api.ForecastAccuracy) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "METHOD"}, {Name: "PRECISION", Right: true}, {Name: "RECALL", Right: true},
 		{Name: "WARNING TIME", Right: true}, {Name: "FALSE ALARMS A WEEK", Right: true}}}
 	add := func(method string, x api.ForecastScore) {
 		t.Add(method, optional("%.0f%%", x.Precision, 100), optional("%.0f%%", x.Recall, 100),
@@ -120,7 +120,7 @@ func accuracyView(_ *cli.Session, r api.ForecastAccuracy) ui.View {
 	}
 	add("forecast", r.Forecast)
 	add("baseline", r.Baseline)
-	return ui.View{Table: t, Note: fmt.Sprintf("Scored renewals of this system: %d. Failed: %d.", r.Renewals, r.Failed)}
+	return term.View{Table: t, Note: fmt.Sprintf("Scored renewals of this system: %d. Failed: %d.", r.Renewals, r.Failed)}
 }
 
 func optional(format string, v *float64, scale float64) string {

@@ -8,8 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func allow(a *cli.App) *cobra.Command {
@@ -35,7 +35,7 @@ func disallow(a *cli.App) *cobra.Command {
 func ranges(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "ranges", Short: "List the ranges that a tenant may scan", Args: cobra.NoArgs,
 		Long: "An administrator of the system adds one with `csm inventory scan allow`.", Example: "  csm inventory scan ranges -T acme"}
-	columns := []ui.Column{{Name: "RANGE"}, {Name: "MAX RATE", Right: true}, {Name: "ALLOWED BY"}}
+	columns := []term.Column{{Name: "RANGE"}, {Name: "MAX RATE", Right: true}, {Name: "ALLOWED BY"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListScanRanges(s.TenantName()), columns, func(r api.ScanRange) []string {
 			return []string{r.Range, strconv.Itoa(r.MaxRate) + "/s", resource.ActorName(r.Actor)}

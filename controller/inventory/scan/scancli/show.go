@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func get(a *cli.App) *cobra.Command {
@@ -20,8 +20,8 @@ func get(a *cli.App) *cobra.Command {
 	return withScan(a, c, func(s *cli.Session, name string) error { return cli.PrintGet(s, op.GetScan(name), scanView) })
 }
 
-func scanView(s *cli.Session, v api.Scan) ui.View {
-	var p ui.Pairs
+func scanView(s *cli.Session, v api.Scan) term.View {
+	var p term.Pairs
 	p.Add("scan", "%s", v.Name)
 	p.Add("targets", "%s", firstOf(v.Targets))
 	p.Add("ports", "%s", strings.Join(v.Ports, ", "))
@@ -48,7 +48,7 @@ func scanView(s *cli.Session, v api.Scan) ui.View {
 			p.Add("not reached", "%s", firstOf(r.NotReached))
 		}
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func firstOf(targets []string) string {
@@ -62,7 +62,7 @@ func firstOf(targets []string) string {
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List scans", Args: cobra.NoArgs, Example: "  csm inventory scan list",
 		Long: "Lists the tenant's scans, each with its last run."}
-	columns := []ui.Column{{Name: "SCAN"}, {Name: "TARGETS"}, {Name: "LAST RUN"}, {Name: "STATE"}, {Name: "OPEN PORTS", Right: true}}
+	columns := []term.Column{{Name: "SCAN"}, {Name: "TARGETS"}, {Name: "LAST RUN"}, {Name: "STATE"}, {Name: "OPEN PORTS", Right: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListScans(s.TenantName()), columns, func(v api.Scan) []string {
 			last := []string{"never", "-", "-"}
@@ -77,7 +77,7 @@ func list(a *cli.App) *cobra.Command {
 func endpoints(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "endpoints NAME", Short: "List the open ports that a scan found", Example: "  csm inventory scan endpoints office",
 		Long: "A service with a question mark is known only by its port number. -o wide names the weak suites."}
-	columns := []ui.Column{{Name: "ADDRESS"}, {Name: "SERVICE"}, {Name: "ENCRYPTION"}, {Name: "PROTOCOLS"},
+	columns := []term.Column{{Name: "ADDRESS"}, {Name: "SERVICE"}, {Name: "ENCRYPTION"}, {Name: "PROTOCOLS"},
 		{Name: "SUBJECT"}, {Name: "EXPIRES"}, {Name: "NOTES"}, {Name: "HOST", Wide: true}, {Name: "WEAK SUITES", Wide: true}}
 	return withScan(a, c, func(s *cli.Session, name string) error {
 		return cli.PrintList(s, op.ListScanEndpoints(name), columns, func(e api.ScanEndpoint) []string {

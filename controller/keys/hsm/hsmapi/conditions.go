@@ -7,8 +7,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func (d Deps) diagnose(ctx context.Context) ([]health.Condition, error) {
@@ -34,7 +34,7 @@ var (
 func tokenConditions(tokens []Token, authorities []string, now time.Time) (out []health.Condition) {
 	usable := slices.ContainsFunc(tokens, func(t Token) bool { return t.State == "ready" || t.State == "opening" })
 	for _, t := range tokens {
-		c := tokenOut.On(t.Name, "the HSM token is out of use, %s since %s: %s", t.State, cli.Ago(now, t.StateTime), t.Problem).
+		c := tokenOut.On(t.Name, "the HSM token is out of use, %s since %s: %s", t.State, term.Ago(now, t.StateTime), t.Problem).
 			WorstIf(!usable).From(t.StateTime).Run("csm key hsm list")
 		if t.State == "locked" {
 			c = c.Run("csm key hsm activate " + resource.Last(t.Name) + "   # after you corrected the PIN")

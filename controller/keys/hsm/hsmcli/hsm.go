@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command is the noun hsm.
@@ -35,7 +35,7 @@ func tokenName(token string) string {
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the HSM tokens of all controllers and their state",
 		Args: cobra.NoArgs, Example: "  csm key hsm list\n  csm key hsm list -o wide"}
-	columns := []ui.Column{{Name: "TOKEN"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"},
+	columns := []term.Column{{Name: "TOKEN"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"},
 		{Name: "SIGNATURES", Right: true}, {Name: "FAILED", Right: true}, {Name: "LOAD", Right: true},
 		{Name: "MODEL"}, {Name: "PROBLEM"}, {Name: "LABEL", Wide: true}, {Name: "SERIAL", Wide: true},
 		{Name: "FIRMWARE", Wide: true}, {Name: "PROFILE", Wide: true}, {Name: "SESSIONS", Wide: true, Right: true},
@@ -57,8 +57,8 @@ func keys(a *cli.App) *cobra.Command {
 	})
 }
 
-func keysView(_ *cli.Session, keys api.KeyListBody) (v ui.View) {
-	v.Table = &ui.Table{Columns: []ui.Column{{Name: "LABEL"}, {Name: "ALGORITHM"}, {Name: "ID"}, {Name: "PUBLIC KEY SHA256"},
+func keysView(_ *cli.Session, keys api.KeyListBody) (v term.View) {
+	v.Table = &term.Table{Columns: []term.Column{{Name: "LABEL"}, {Name: "ALGORITHM"}, {Name: "ID"}, {Name: "PUBLIC KEY SHA256"},
 		{Name: "CAN LEAVE"}}}
 	for _, k := range keys.Items {
 		v.Table.Add(k.Label, k.Algorithm, k.ID, cli.Finger(k.SHA256), cli.YesNo(k.Extractable))
@@ -74,11 +74,11 @@ func measure(s *cli.Session, token string, body api.TestTokenRequest) error {
 	if err != nil {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "KEY"}, {Name: "SIGNATURES", Right: true},
+	t := &term.Table{Columns: []term.Column{{Name: "TOKEN"}, {Name: "KEY"}, {Name: "SIGNATURES", Right: true},
 		{Name: "FAILED", Right: true}, {Name: "A SECOND", Right: true}, {Name: "P50 MS", Right: true}, {Name: "P99 MS", Right: true}}}
 	t.Add(resource.Last(token), v.Algorithm, fmt.Sprint(v.Signatures), fmt.Sprint(v.Failed), fmt.Sprintf("%.0f", v.Rate),
 		fmt.Sprintf("%.2f", v.P50Ms), fmt.Sprintf("%.2f", v.P99Ms))
-	if err := s.Print(ui.View{Object: raw, Table: t}); err != nil || v.Failed == 0 {
+	if err := s.Print(term.View{Object: raw, Table: t}); err != nil || v.Failed == 0 {
 		return err
 	}
 	return fault.New(fault.Partial, "signatures-failed", "%d signatures failed", v.Failed).
@@ -133,14 +133,14 @@ func activate(a *cli.App) *cobra.Command {
 		} else if v.Need > 0 {
 			note = "all shares were handed in; see `csm key hsm list`"
 		}
-		return s.Print(ui.View{Object: raw, Note: note})
+		return s.Print(term.View{Object: raw, Note: note})
 	})
 }
 
 func profileList() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List the built-in profiles (works offline)", Args: cobra.NoArgs,
 		Example: "  csm key hsm profile list", RunE: func(c *cobra.Command, _ []string) error {
-			t := &ui.Table{Columns: []ui.Column{{Name: "PROFILE"}, {Name: "HSM"}, {Name: "VENDOR"},
+			t := &term.Table{Columns: []term.Column{{Name: "PROFILE"}, {Name: "HSM"}, {Name: "VENDOR"},
 				{Name: "SESSIONS", Right: true}, {Name: "TIMEOUT", Right: true}}}
 			var all []profile.Profile
 			for _, name := range profile.Names() {
@@ -151,7 +151,7 @@ func profileList() *cobra.Command {
 				all = append(all, p)
 				t.Add(name, p.Name, p.Vendor, fmt.Sprint(p.Sessions), p.Timeout.String())
 			}
-			return ui.Of(c).Print(ui.View{Object: all, Table: t})
+			return term.Of(c).Print(term.View{Object: all, Table: t})
 		}}
 }
 
@@ -166,6 +166,6 @@ func profileCheck() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return ui.Of(c).Print(ui.View{Object: p, Note: "the profile of " + p.Name + " is good"})
+			return term.Of(c).Print(term.View{Object: p, Note: "the profile of " + p.Name + " is good"})
 		}}
 }

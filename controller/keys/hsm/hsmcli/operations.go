@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const operationsHelp = "Each new key and each signature is recorded with its actor, its CA and the serial number of the certificate.\n" +
@@ -41,12 +41,12 @@ func operations(a *cli.App) *cobra.Command {
 	})
 }
 
-func operationsView(s *cli.Session, v api.OperationListBody) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "TIME"}, {Name: "OPERATION"}, {Name: "BY"}, {Name: "CA"}, {Name: "SIGNED"},
+func operationsView(s *cli.Session, v api.OperationListBody) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "TIME"}, {Name: "OPERATION"}, {Name: "BY"}, {Name: "CA"}, {Name: "SIGNED"},
 		{Name: "KEY"}, {Name: "MECHANISM"}, {Name: "MS", Right: true}, {Name: "PROBLEM"}}}
 	for _, o := range v.Items {
 		t.Add(s.At(o.Time), o.Operation, o.Actor, caOf(o), strings.TrimSpace(o.Object+" "+o.Serial),
 			cli.Finger(o.Key), o.Mechanism, fmt.Sprintf("%.1f", o.TookMs), o.Problem)
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func custodians(a *cli.App) *cobra.Command {
@@ -20,7 +20,7 @@ func custodiansGet(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get", Short: "Show how many shares open a controller, and when they were made",
 		Args: cobra.NoArgs, Example: "  csm key custodians get"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return cli.PrintGet(s, op.GetCustodians(), func(s *cli.Session, c api.Custodians) (v ui.View) {
+		return cli.PrintGet(s, op.GetCustodians(), func(s *cli.Session, c api.Custodians) (v term.View) {
 			v.Pairs.Add("share set", "%s", set(c.Set))
 			v.Pairs.Add("open a controller", "%d of %d", c.Need, c.Of)
 			v.Pairs.Add("made", "%s", s.At(c.CreateTime))

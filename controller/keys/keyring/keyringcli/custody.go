@@ -9,9 +9,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
@@ -26,7 +26,7 @@ func split() *cobra.Command {
 	c.Flags().IntVar(&of, "of", 5, "shares to make")
 	c.Flags().StringVar(&dir, "out-dir", ".", "folder for the shares")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		g := ui.Of(c)
+		g := term.Of(c)
 		path := append(args, "-")[0]
 		data, err := cli.ReadInput(g.In, path)
 		if err != nil {
@@ -48,7 +48,7 @@ func split() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return g.Print(ui.View{Object: files,
+		return g.Print(term.View{Object: files,
 			Note: fmt.Sprintf("wrote %d shares, %d of them give the secret back. Give each custodian one, and remove the files here",
 				of, need)})
 	}
@@ -72,7 +72,7 @@ func join() *cobra.Command {
 		Args:    cobra.MinimumNArgs(2),
 		Example: "  csm key combine share-1.txt share-4.txt share-5.txt > csm-recovery.key"}
 	c.RunE = func(c *cobra.Command, args []string) error {
-		g := ui.Of(c)
+		g := term.Of(c)
 		var shares []shamir.Share
 		for _, file := range args {
 			b, err := cli.ReadInput(g.In, file)

@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func kek(a *cli.App) *cobra.Command {
@@ -32,7 +32,7 @@ func printKEKs(s *cli.Session, note string) error {
 	if err != nil {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "OPENED BY"},
+	t := &term.Table{Columns: []term.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "OPENED BY"},
 		{Name: "SHARES", Right: true}, {Name: "SHARE SET"}, {Name: "REPLACED"}, {Name: "PROBLEM"}, {Name: "PUBLIC KEY SHA256", Wide: true}}}
 	for _, k := range items {
 		shares, replaced := "", ""
@@ -47,7 +47,7 @@ func printKEKs(s *cli.Session, note string) error {
 		}
 		t.Add(resource.Last(k.Name), k.State, strings.Join(k.Seals, ", "), shares, set(k.Custodians), replaced, k.Problem, k.SHA256)
 	}
-	return s.Print(ui.View{Object: doc, Items: raws, Table: t, Note: note})
+	return s.Print(term.View{Object: doc, Items: raws, Table: t, Note: note})
 }
 
 // set is the name of a set of shares as people compare it.

@@ -9,9 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command is the noun key.
@@ -24,7 +24,7 @@ func Command(a *cli.App) *cobra.Command {
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the data encryption keys", Args: cobra.NoArgs, Example: "  csm key list",
 		Long: "Each tenant has a data encryption key of its own. Every controller, and the recovery share, can open each,\nunless the tenant is bound to regions."}
-	columns := []ui.Column{{Name: "KEY"}, {Name: "ENCRYPTS"}, {Name: "STATE", Style: cli.StateStyle},
+	columns := []term.Column{{Name: "KEY"}, {Name: "ENCRYPTS"}, {Name: "STATE", Style: cli.StateStyle},
 		{Name: "CREATED"}, {Name: "SIGNING KEYS", Right: true}, {Name: "OPENED BY", Right: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListDataKeys(), columns, func(k api.DataKey) []string {
@@ -47,7 +47,7 @@ func rotate(a *cli.App) *cobra.Command {
 		if v.Rewrapped > 0 {
 			note += fmt.Sprintf(", and %d by a newer version of Vault's transit key", v.Rewrapped)
 		}
-		if err := s.Print(ui.View{Object: raw, Note: note}); err != nil || v.VaultProblem == "" {
+		if err := s.Print(term.View{Object: raw, Note: note}); err != nil || v.VaultProblem == "" {
 			return err
 		}
 		return fault.New(fault.Partial, "not-rewrapped", "failed to re-encrypt the keys that Vault encrypts: %s", v.VaultProblem).

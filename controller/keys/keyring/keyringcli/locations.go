@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func locations(a *cli.App) *cobra.Command {
@@ -17,7 +17,7 @@ func locations(a *cli.App) *cobra.Command {
 		Args: cobra.NoArgs, Example: "  csm key locations\n  csm key locations -o wide",
 		Long: "The list shows where CSM put each key. To check that a token still has a key, run `csm key hsm keys`.\n" +
 			"With -o wide, it also says why a key is outside an HSM or Vault."}
-	columns := []ui.Column{{Name: "PURPOSE"}, {Name: "OWNER"}, {Name: "PLACE"}, {Name: "KEYS", Right: true}, {Name: "ALGORITHM"},
+	columns := []term.Column{{Name: "PURPOSE"}, {Name: "OWNER"}, {Name: "PLACE"}, {Name: "KEYS", Right: true}, {Name: "ALGORITHM"},
 		{Name: "DETAIL"}, {Name: "WHY OUTSIDE", Wide: true}}
 	shorten := strings.NewReplacer("tenants/", "", "system/authorities/", "", "system/controllers/", "", "authorities/", "",
 		"issuers/", "", "clusters/", "")

@@ -10,10 +10,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const recoveryName = "system/keks/recovery"
@@ -46,7 +46,7 @@ func recoveryDownload(a *cli.App) *cobra.Command {
 		if answer.Replaced {
 			what = "the previous recovery share, which opens only earlier backups,"
 		}
-		return s.Print(ui.View{Object: map[string]any{"file": out, "replaced": answer.Replaced}, Text: what + " is in " + out + "\n",
+		return s.Print(term.View{Object: map[string]any{"file": out, "replaced": answer.Replaced}, Text: what + " is in " + out + "\n",
 			Note: "next: lock it up away from the controllers, and run `csm key recovery check FILE` on that copy"})
 	})
 }
@@ -98,7 +98,7 @@ func recoveryCheck(a *cli.App) *cobra.Command {
 				continue
 			}
 
-			view := ui.View{Object: map[string]any{"opens": true}, Text: "this share opens the system\n"}
+			view := term.View{Object: map[string]any{"opens": true}, Text: "this share opens the system\n"}
 			if k.Waiting {
 				if view.Note, err = confirmReceipt(s, p); err != nil {
 					return err
@@ -148,7 +148,7 @@ func recoveryReplace(a *cli.App) *cobra.Command {
 		if s.DryRun {
 			return nil
 		}
-		return s.Print(ui.View{Object: map[string]any{"file": out},
+		return s.Print(term.View{Object: map[string]any{"file": out},
 			Text: "the new recovery share is in " + out + ": carry it away from this machine\n", Note: backupsOfOldShare(s)})
 	})
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func (d Deps) diagnose(ctx context.Context) ([]health.Condition, error) {
@@ -46,7 +46,7 @@ func vaultConditions(vaults []Vault, authorities []string, now time.Time) (out [
 			continue
 		}
 		out = append(out, vaultOut.On(v.Name, "the controller has a problem with Vault, %s since %s: %s",
-			v.State, cli.Ago(now, v.StateTime), v.Problem).
+			v.State, term.Ago(now, v.StateTime), v.Problem).
 			WorstIf(!usable).From(v.StateTime).Run("csm key vault test "+resource.Last(v.Name)))
 	}
 	return out

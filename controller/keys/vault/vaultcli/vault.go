@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command is the noun vault.
@@ -31,7 +31,7 @@ func status(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"}, {Name: "LOGIN"},
+		t := &term.Table{Columns: []term.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"}, {Name: "LOGIN"},
 			{Name: "TOKEN EXPIRES"}, {Name: "PROBLEM"}, {Name: "ADDRESS", Wide: true}}}
 		note := ""
 		if len(items) == 0 {
@@ -41,7 +41,7 @@ func status(a *cli.App) *cobra.Command {
 			t.Add(resource.Last(v.Name), v.State, s.Ago(v.StateTime), v.LoginMethod, s.Ago(v.TokenExpireTime), v.Problem, v.Address)
 			note = cmp.Or(note, v.Remedy)
 		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t, Note: note})
+		return s.Print(term.View{Object: doc, Items: raws, Table: t, Note: note})
 	})
 }
 
@@ -71,7 +71,7 @@ func test(a *cli.App) *cobra.Command {
 		if err != nil || s.DryRun {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "CHECK"}, {Name: "OF"}, {Name: "PASSED", Style: cli.StateStyle},
+		t := &term.Table{Columns: []term.Column{{Name: "CONTROLLER"}, {Name: "CHECK"}, {Name: "OF"}, {Name: "PASSED", Style: cli.StateStyle},
 			{Name: "PROBLEM"}}}
 		var failed []checkView
 		for _, c := range checks {
@@ -80,7 +80,7 @@ func test(a *cli.App) *cobra.Command {
 				failed = append(failed, c)
 			}
 		}
-		if err := s.Print(ui.View{Object: map[string]any{"passed": len(failed) == 0, "checks": checks}, Table: t}); err != nil {
+		if err := s.Print(term.View{Object: map[string]any{"passed": len(failed) == 0, "checks": checks}, Table: t}); err != nil {
 			return err
 		}
 		if len(failed) > 0 {
@@ -136,7 +136,7 @@ func rewrap(a *cli.App) *cobra.Command {
 			}
 			return fmt.Sprint(n)
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "KEY"}, {Name: "ENCRYPTED BY"}, {Name: "PREVIOUS", Right: true},
+		t := &term.Table{Columns: []term.Column{{Name: "KEY"}, {Name: "ENCRYPTED BY"}, {Name: "PREVIOUS", Right: true},
 			{Name: "VERSION", Right: true}, {Name: "PROBLEM"}}}
 		var failed []api.Rewrapped
 		for _, r := range result.Items {
@@ -145,7 +145,7 @@ func rewrap(a *cli.App) *cobra.Command {
 				failed = append(failed, r)
 			}
 		}
-		view := ui.View{Object: raw, Table: t}
+		view := term.View{Object: raw, Table: t}
 		if len(failed) == 0 && !s.DryRun {
 			view.Note = retirement(result.Items)
 		}

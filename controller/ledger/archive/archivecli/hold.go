@@ -8,8 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const systemHold = "a hold of the system, which covers all tenants"
@@ -18,13 +18,13 @@ func hold(a *cli.App) *cobra.Command {
 	return cli.Group("hold", "Legal holds, which stop all deletion from the archive", place(a), listHolds(a), release(a))
 }
 
-func holdsView(s *cli.Session, holds []api.LegalHold) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "HOLD"}, {Name: "COVERS"}, {Name: "PLACED"}, {Name: "BY"}, {Name: "REASON"}}}
+func holdsView(s *cli.Session, holds []api.LegalHold) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "HOLD"}, {Name: "COVERS"}, {Name: "PLACED"}, {Name: "BY"}, {Name: "REASON"}}}
 	for _, h := range holds {
 		covers, _, _ := strings.Cut(h.Name, "/legalHolds/")
 		t.Add(resource.Last(h.Name), covers, s.Ago(h.CreateTime), resource.ActorName(h.Actor), h.Reason)
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func place(a *cli.App) *cobra.Command {
@@ -48,7 +48,7 @@ func listHolds(a *cli.App) *cobra.Command {
 			return cli.PrintItems(s, op.ListSystemLegalHolds(), 0, holdsView)
 		}
 		r := op.ListLegalHolds(cli.Given(s, "tenant", scope, resource.Tenant("-")))
-		return cli.PrintItems(s, r, 0, func(s *cli.Session, holds []api.LegalHold) ui.View {
+		return cli.PrintItems(s, r, 0, func(s *cli.Session, holds []api.LegalHold) term.View {
 			view := holdsView(s, holds)
 			// Only system-wide roles may read these, so an error here is no error of the command.
 			if system, _, _, _ := cli.List(s, op.ListSystemLegalHolds(), 1); len(system) > 0 {

@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm audit retention` command.
@@ -49,8 +49,8 @@ func get(a *cli.App) *cobra.Command {
 	})
 }
 
-func retentionView(_ *cli.Session, r api.Retention) ui.View {
-	var p ui.Pairs
+func retentionView(_ *cli.Session, r api.Retention) term.View {
+	var p term.Pairs
 	p.Add("records of", "%s", strings.TrimSuffix(r.Name, "/retention"))
 	p.Add("archive after", "%s", r.ArchiveAfter)
 	p.Add("keep certificates", "%s", r.KeepCertificates)
@@ -63,7 +63,7 @@ func retentionView(_ *cli.Session, r api.Retention) ui.View {
 	} else if b != nil {
 		p.Add("copy in a bucket", "yes")
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func set(a *cli.App) *cobra.Command {
@@ -113,14 +113,14 @@ func segments(a *cli.App) *cobra.Command {
 			return err
 		}
 		slices.SortStableFunc(items, func(a, b api.ArchiveSegment) int { return b.NewestTime.Compare(a.NewestTime) })
-		t := &ui.Table{Columns: []ui.Column{{Name: "SEGMENT"}, {Name: "KIND"}, {Name: "TENANT"}, {Name: "STATE"},
+		t := &term.Table{Columns: []term.Column{{Name: "SEGMENT"}, {Name: "KIND"}, {Name: "TENANT"}, {Name: "STATE"},
 			{Name: "RECORDS", Right: true}, {Name: "SIZE", Right: true}, {Name: "FROM"}, {Name: "TO"}, {Name: "CREATED", Wide: true},
 			{Name: "PLACE", Wide: true}}}
 		for _, g := range items {
 			t.Add(resource.Last(g.Name), g.Kind, g.Tenant, g.State, fmt.Sprint(g.Records), cli.Bytes(int64(g.Size)),
 				g.OldestTime.Format(time.DateOnly), g.NewestTime.Format(time.DateOnly), s.Ago(g.CreateTime), g.Place)
 		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return s.Print(term.View{Object: doc, Items: raws, Table: t})
 	})
 }
 

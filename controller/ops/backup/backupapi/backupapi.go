@@ -3,7 +3,7 @@ package backupapi
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -12,7 +12,7 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Env     feature.Env
-	UsedBy  uses.Finder
+	UsedBy  cadeps.Finder
 	Backups *backup.Backups
 }
 

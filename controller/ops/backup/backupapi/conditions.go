@@ -9,10 +9,10 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // A backup is old after three missed schedules, or after a week if there is no schedule.
@@ -93,7 +93,7 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 		c = backupOld.On("system", "the age of the last verified backup is unknown, because a wrong clock has dated it").Fix("run {}", create).
 			Via(health.CreateBackup)
 	case now.Sub(last) > limit:
-		c = backupOld.On("system", "the last verified backup was made %s", cli.Ago(now, last)).From(last).
+		c = backupOld.On("system", "the last verified backup was made %s", term.Ago(now, last)).From(last).
 			Fix("`csm backup list` shows what failed; {} makes one now", create).Via(health.CreateBackup)
 	case newest.LacksKeys() && now.Sub(newest.MissingKeyTime) > keyGrace:
 		missing, err := d.describeMissingCAs(ctx, newest)
@@ -123,7 +123,7 @@ func (d Deps) describeMissingCAs(ctx context.Context, k backup.Backup) (text str
 		if err != nil {
 			return "", err
 		}
-		text += fmt.Sprintf("; %s (%s)", authority.ShortName(name), cmp.Or(uses.Count(usedBy), "unused"))
+		text += fmt.Sprintf("; %s (%s)", authority.ShortName(name), cmp.Or(cadeps.Count(usedBy), "unused"))
 	}
 	return text, nil
 }

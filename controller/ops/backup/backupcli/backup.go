@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func lockText(l *api.BackupLock) string {
@@ -35,8 +35,8 @@ func Command(a *cli.App) *cobra.Command {
 		settings(a), create(a), list(a), verify(a), restore(a), review(a), resume(a))
 }
 
-func table(s *cli.Session, items []api.Backup) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "BACKUP"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CREATED"},
+func table(s *cli.Session, items []api.Backup) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "BACKUP"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CREATED"},
 		{Name: "VERIFIED"}, {Name: "SIZE", Right: true}, {Name: "CONTROLLER"},
 		{Name: "PROBLEM"}, {Name: "INDEX", Wide: true, Right: true}, {Name: "SHA256", Wide: true},
 		{Name: "LOCATION", Wide: true}, {Name: "VERSION", Wide: true}}}
@@ -50,13 +50,13 @@ func table(s *cli.Session, items []api.Backup) *ui.Table {
 	}
 	if slices.ContainsFunc(items, func(b api.Backup) bool { return b.Lock != nil }) {
 		const beforeProblem = 6
-		t.Columns = slices.Insert(t.Columns, beforeProblem, ui.Column{Name: "LOCKED"})
+		t.Columns = slices.Insert(t.Columns, beforeProblem, term.Column{Name: "LOCKED"})
 		for i, b := range items {
 			t.Rows[i] = slices.Insert(t.Rows[i], beforeProblem, lockText(b.Lock))
 		}
 	}
 	if slices.ContainsFunc(items, func(b api.Backup) bool { return len(b.Notes) > 0 }) {
-		t.Columns = append(t.Columns, ui.Column{Name: "NOTES"})
+		t.Columns = append(t.Columns, term.Column{Name: "NOTES"})
 		for i, b := range items {
 			t.Rows[i] = append(t.Rows[i], strings.Join(b.Notes, "; "))
 		}
@@ -74,7 +74,7 @@ func list(a *cli.App) *cobra.Command {
 		}
 		slices.Reverse(items) // the controller lists the oldest first
 		slices.Reverse(raws)
-		return s.Print(ui.View{Object: doc, Items: raws, Table: table(s, items)})
+		return s.Print(term.View{Object: doc, Items: raws, Table: table(s, items)})
 	})
 }
 
@@ -138,7 +138,7 @@ func follow(s *cli.Session, raw json.RawMessage, b api.Backup, since time.Time, 
 			return err
 		}
 	}
-	v := ui.View{Object: raw, Table: table(s, []api.Backup{b})}
+	v := term.View{Object: raw, Table: table(s, []api.Backup{b})}
 	if !s.Wait && !s.DryRun {
 		v.Note = "started; `csm backup list` shows whether it succeeded"
 	}

@@ -7,9 +7,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // restore returns the command that prints restore instructions. It does not restore: that needs stopped controllers,
@@ -49,6 +49,6 @@ csm backup review
 csm backup resume --dry-run
 csm backup resume --plan HASH
 `, b.Index, b.CreateTime.Format("2006-01-02 15:04:05 MST"), b.Controller, b.Location)
-		return s.Print(ui.View{Object: raw, Text: text})
+		return s.Print(term.View{Object: raw, Text: text})
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func review(a *cli.App) *cobra.Command {
@@ -28,7 +28,7 @@ func review(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
-		return s.Print(ui.View{Object: raw, Prose: true, Text: reportText(r)})
+		return s.Print(term.View{Object: raw, Prose: true, Text: reportText(r)})
 	})
 }
 
@@ -48,7 +48,7 @@ func resume(a *cli.App) *cobra.Command {
 		if err != nil || s.DryRun {
 			return err
 		}
-		return s.Print(ui.View{Object: raw, Text: "the system has resumed its work\n"})
+		return s.Print(term.View{Object: raw, Text: "the system has resumed its work\n"})
 	})
 }
 
@@ -57,11 +57,11 @@ func reportText(r api.RestoreReport) string {
 		return "this system was not restored\n"
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: restored from %s at %s\n", r.State, ui.OneLine(r.Source), r.RestoreTime.Format("2006-01-02 15:04 MST"))
+	fmt.Fprintf(&b, "%s: restored from %s at %s\n", r.State, term.OneLine(r.Source), r.RestoreTime.Format("2006-01-02 15:04 MST"))
 	findings := func(title string, list []api.RestoreFinding) {
 		fmt.Fprintf(&b, "\n%s:\n", title)
 		for _, f := range list {
-			fmt.Fprintf(&b, "  %-7s %s\n          next: %s\n", f.Severity, ui.OneLine(f.Message), ui.OneLine(f.Next))
+			fmt.Fprintf(&b, "  %-7s %s\n          next: %s\n", f.Severity, term.OneLine(f.Message), term.OneLine(f.Next))
 		}
 		if len(list) == 0 {
 			b.WriteString("  none found\n")

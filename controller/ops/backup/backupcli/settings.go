@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func settings(a *cli.App) *cobra.Command {
@@ -31,8 +31,8 @@ func settings(a *cli.App) *cobra.Command {
 	})
 }
 
-func settingsView(_ *cli.Session, v api.BackupSettings) ui.View {
-	var p ui.Pairs
+func settingsView(_ *cli.Session, v api.BackupSettings) term.View {
+	var p term.Pairs
 	p.Add("to", "%s", cli.Pick(v.To, "not set up"))
 	switch {
 	case !v.Enabled:
@@ -52,5 +52,5 @@ func settingsView(_ *cli.Session, v api.BackupSettings) ui.View {
 	} else {
 		p.Add("destinations", "%s", cli.Pick(strings.Join(v.Destinations, ", "), "none"))
 	}
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }

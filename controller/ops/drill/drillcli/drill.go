@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func targetOf(s api.Scenario) string { return cmp.Or(s.Controller, s.Region) }
@@ -59,7 +59,7 @@ func list(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "DRILL"}, {Name: "LAST RUN"}, {Name: "RESULT", Style: cli.StateStyle},
+		t := &term.Table{Columns: []term.Column{{Name: "DRILL"}, {Name: "LAST RUN"}, {Name: "RESULT", Style: cli.StateStyle},
 			{Name: "RECOVERY", Right: true}, {Name: "EVERY"}, {Name: "WHAT HAPPENS"}}}
 		for _, k := range items {
 			when, state := "never", ""
@@ -73,7 +73,7 @@ func list(a *cli.App) *cobra.Command {
 			t.Add(resource.Last(k.Name), when, state, recoveryText(k.LastRun), every, k.Summary)
 		}
 		t.Add("rotation", "", "", "", "", "The CA of a cluster is replaced under load: csm system drill run rotation --help")
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t, Note: "faults are simulated inside the controllers"})
+		return s.Print(term.View{Object: doc, Items: raws, Table: t, Note: "faults are simulated inside the controllers"})
 	})
 }
 
@@ -88,12 +88,12 @@ func listRuns(s *cli.Session) error {
 	}
 	slices.Reverse(items) // the id begins with the time
 	slices.Reverse(raws)
-	t := &ui.Table{Columns: []ui.Column{{Name: "RUN"}, {Name: "DRILL"}, {Name: "TARGET"},
+	t := &term.Table{Columns: []term.Column{{Name: "RUN"}, {Name: "DRILL"}, {Name: "TARGET"},
 		{Name: "STATE", Style: cli.StateStyle}, {Name: "STARTED"}, {Name: "RECOVERY", Right: true}, {Name: "REASON"}}}
 	for _, r := range items {
 		t.Add(r.UID, r.Scenario.Drill, targetOf(r.Scenario), r.State, s.Ago(r.CreateTime), recoveryText(&r), r.Reason)
 	}
-	return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	return s.Print(term.View{Object: doc, Items: raws, Table: t})
 }
 
 // newest returns the run named in args, or else the latest one.
@@ -124,7 +124,7 @@ func report(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: raw, Prose: true, Text: runText(r, s)})
+		return s.Print(term.View{Object: raw, Prose: true, Text: runText(r, s)})
 	})
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func run(a *cli.App) *cobra.Command {
@@ -68,7 +68,7 @@ func run(a *cli.App) *cobra.Command {
 func follow(s *cli.Session, r api.DrillRun, raw json.RawMessage, headline, want string) error {
 	headline = fmt.Sprintf(headline, r.Scenario.Drill, r.UID)
 	if !s.Wait {
-		return s.Print(ui.View{Object: raw, Text: fmt.Sprintf("%s; see `csm system drill report %s`\n", headline, r.UID)})
+		return s.Print(term.View{Object: raw, Text: fmt.Sprintf("%s; see `csm system drill report %s`\n", headline, r.UID)})
 	}
 	s.Say("%s", headline)
 	ctx, stop := s.WaitContext()
@@ -84,7 +84,7 @@ func follow(s *cli.Session, r api.DrillRun, raw json.RawMessage, headline, want 
 			return err
 		}
 	}
-	if err := s.Print(ui.View{Object: raw, Prose: true, Text: runText(r, s)}); err != nil || r.State == want {
+	if err := s.Print(term.View{Object: raw, Prose: true, Text: runText(r, s)}); err != nil || r.State == want {
 		return err
 	}
 	why := "see the report"

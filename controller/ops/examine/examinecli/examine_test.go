@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 	"github.com/cassandra-security-manager/csm/test/harness/standin"
@@ -69,12 +69,12 @@ func (f *fixture) expect(flags string, exit int, wanted ...string) string {
 	f.t.Helper()
 	var out, progress bytes.Buffer
 	root := cli.Root(Command)
-	g := ui.Of(root)
+	g := term.Of(root)
 	g.In, g.Out, g.Err = strings.NewReader(""), &out, &progress
 
 	expand := strings.NewReplacer("$1", f.Nodes[0].Address(), "$2", f.Nodes[1].Address(), "$3", f.Nodes[2].Address(),
 		"$closed", strconv.Itoa(f.jmx)).Replace
-	if got := ui.Run(f.t.Context(), root, strings.Fields(expand("examine "+f.host+" --jmx-port $closed --probe-timeout 30s "+flags))); got != exit {
+	if got := term.Run(f.t.Context(), root, strings.Fields(expand("examine "+f.host+" --jmx-port $closed --probe-timeout 30s "+flags))); got != exit {
 		f.t.Errorf("%s: got exit code %d, want %d\n%s%s", flags, got, exit, &progress, &out)
 	}
 

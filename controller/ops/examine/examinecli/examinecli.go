@@ -17,9 +17,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/examine"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
@@ -35,7 +35,7 @@ var writers = map[string]func(*document.Document, io.Writer) error{".pdf": (*doc
 	".html": (*document.Document).WriteHTML, ".csv": (*document.Document).WriteCSV}
 
 type command struct {
-	*ui.Global
+	*term.Global
 	cmd     *cobra.Command
 	options examine.Options
 
@@ -72,7 +72,7 @@ func Command(a *cli.App) *cobra.Command {
 	f.StringSliceVar(&c.show, "show", nil, "also list the served certificates or the CIS controls: certificates, cis")
 
 	c.cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		c.Global = ui.Of(cmd)
+		c.Global = term.Of(cmd)
 		if err := c.checkFlags(); err != nil {
 			return err
 		}
@@ -126,7 +126,7 @@ func (c *command) printPlan() error {
 	} else {
 		text += ", then the CQL, " + ports + " of all nodes of that cluster.\n"
 	}
-	return c.Print(ui.View{Object: map[string]any{"hosts": hosts, "peers": !c.options.NoPeers}, Text: text})
+	return c.Print(term.View{Object: map[string]any{"hosts": hosts, "peers": !c.options.NoPeers}, Text: text})
 }
 
 func (c *command) run(ctx context.Context) error {
@@ -139,7 +139,7 @@ func (c *command) run(ctx context.Context) error {
 	if format := c.Format(); format == "table" || format == "wide" {
 		_, err = io.WriteString(c.Out, newScreen(c.Global, c.show).fit(report))
 	} else {
-		err = c.Print(ui.View{Object: report, Name: func(any) string { return ui.OneLine(cluster.Name) }})
+		err = c.Print(term.View{Object: report, Name: func(any) string { return term.OneLine(cluster.Name) }})
 	}
 	return cmp.Or(err, c.writeReport(report), c.checkThreshold(report))
 }
@@ -154,7 +154,7 @@ func (c *command) observe(ctx context.Context) (*examine.Cluster, error) {
 	progress := c.Progress()
 	defer progress.Done()
 	c.options.Progress = func(done, total int) {
-		if total >= progressSteps && (ui.Terminal(c.Err) || done%(total/progressSteps) == 0 || done == total) {
+		if total >= progressSteps && (term.Terminal(c.Err) || done%(total/progressSteps) == 0 || done == total) {
 			progress.Show("examined %d of %d nodes", done, total)
 		}
 	}

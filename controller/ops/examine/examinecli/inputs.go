@@ -8,14 +8,14 @@ import (
 	"os"
 	"strings"
 
-	"golang.org/x/term"
+	xterm "golang.org/x/term"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/examine"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cqlshrc"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // readInputs completes the options from the arguments and files. A flag overrides the cqlshrc.
@@ -120,7 +120,7 @@ func (c *command) readPassword(rc cqlshrc.Config) (err error) {
 		password, err = cli.ReadPassword(c.In, c.passwordFile)
 	case rc.Password != "" && cmp.Or(rc.User, l.User) == l.User:
 		password = []byte(rc.Password)
-	case isFile && ui.Terminal(in):
+	case isFile && term.Terminal(in):
 		password, err = c.askPassword(int(in.Fd()))
 	}
 
@@ -132,24 +132,24 @@ func (c *command) readPassword(rc cqlshrc.Config) (err error) {
 
 // askPassword restores the terminal's echo also after Ctrl-C.
 func (c *command) askPassword(terminal int) ([]byte, error) {
-	before, err := term.GetState(terminal)
+	before, err := xterm.GetState(terminal)
 	if err != nil {
 		return nil, fmt.Errorf("ask for the password: %w", err)
 	}
-	fmt.Fprintf(c.Err, "password of %s: ", ui.OneLine(c.options.Login.User))
+	fmt.Fprintf(c.Err, "password of %s: ", term.OneLine(c.options.Login.User))
 	defer fmt.Fprintln(c.Err)
 
 	var password []byte
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		password, err = term.ReadPassword(terminal)
+		password, err = xterm.ReadPassword(terminal)
 	}()
 
 	select {
 	case <-done:
 		return password, err
 	case <-c.cmd.Context().Done():
-		return nil, errors.Join(c.cmd.Context().Err(), term.Restore(terminal, before))
+		return nil, errors.Join(c.cmd.Context().Err(), xterm.Restore(terminal, before))
 	}
 }

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/term"
+	xterm "golang.org/x/term"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/ops/examine"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const (
@@ -26,9 +26,9 @@ const (
 // The values of --show.
 const showCertificates, showCIS = "certificates", "cis"
 
-var resultStyles = map[verdict.Result]ui.Style{verdict.Met: ui.Good, verdict.NotMet: ui.Bad, verdict.Unknown: ui.Dim}
+var resultStyles = map[verdict.Result]term.Style{verdict.Met: term.Good, verdict.NotMet: term.Bad, verdict.Unknown: term.Dim}
 
-var severityStyles = map[string]ui.Style{"critical": ui.Bad, "high": ui.Bad, "medium": ui.Warn}
+var severityStyles = map[string]term.Style{"critical": term.Bad, "high": term.Bad, "medium": term.Warn}
 
 // screen renders a report for people.
 type screen struct {
@@ -43,10 +43,10 @@ type screen struct {
 	show []string
 }
 
-func newScreen(g *ui.Global, show []string) *screen {
+func newScreen(g *term.Global, show []string) *screen {
 	s := &screen{width: maxWidth, problems: fullProblems, items: shownItems, color: g.Color(g.Out), show: show}
 	if f, ok := g.Out.(*os.File); ok {
-		if width, height, err := term.GetSize(int(f.Fd())); err == nil && width > 0 {
+		if width, height, err := xterm.GetSize(int(f.Fd())); err == nil && width > 0 {
 			s.width, s.height = min(max(width, minWidth), maxWidth), height
 		}
 	}
@@ -72,7 +72,7 @@ func (s *screen) fit(r *examine.Report) string {
 	s.problems = fullProblems
 	s.render(r)
 	s.WriteString("\n")
-	s.write("", ui.Plain, r.Verdict, ui.Strong)
+	s.write("", term.Plain, r.Verdict, term.Strong)
 	return s.String()
 }
 
@@ -80,9 +80,9 @@ func (s *screen) render(r *examine.Report) string {
 	s.Reset()
 	s.shortened = false
 
-	s.write("", ui.Plain, r.Verdict, ui.Strong)
-	s.write("", ui.Plain, r.Scope(), ui.Plain)
-	s.list("warning", ui.Warn, s.shorten(r.Obstacles, max(s.items, fullProblems)))
+	s.write("", term.Plain, r.Verdict, term.Strong)
+	s.write("", term.Plain, r.Scope(), term.Plain)
+	s.list("warning", term.Warn, s.shorten(r.Obstacles, max(s.items, fullProblems)))
 	s.WriteString("\n")
 
 	for i, p := range r.Problems {
@@ -92,12 +92,12 @@ func (s *screen) render(r *examine.Report) string {
 		s.WriteString("\n")
 	}
 
-	s.list("ports", ui.Dim, s.shorten(r.TLSLines(), s.items))
+	s.list("ports", term.Dim, s.shorten(r.TLSLines(), s.items))
 	var unknown []string
 	for _, u := range r.Unknown {
 		unknown = append(unknown, strings.Join(u.Topics, ", ")+": "+u.Reason)
 	}
-	s.list("unknown", ui.Dim, unknown)
+	s.list("unknown", term.Dim, unknown)
 
 	if slices.Contains(s.show, showCertificates) {
 		s.certificates(r)
@@ -117,7 +117,7 @@ func (s *screen) certificates(r *examine.Report) {
 	}
 
 	s.WriteString("\n")
-	s.list("served", ui.Dim, lines)
+	s.list("served", term.Dim, lines)
 }
 
 func (s *screen) controls(r *examine.Report) {
@@ -127,7 +127,7 @@ func (s *screen) controls(r *examine.Report) {
 		if c.Reason != "" {
 			text += ": " + c.Reason
 		}
-		s.write(fmt.Sprintf("%-*s", margin, c.Result), resultStyles[c.Result], text, ui.Plain)
+		s.write(fmt.Sprintf("%-*s", margin, c.Result), resultStyles[c.Result], text, term.Plain)
 	}
 }
 
@@ -136,13 +136,15 @@ func (s *screen) problem(p *examine.Problem, nodes string, full bool) {
 	if nodes != "" {
 		title += " (" + nodes + ")"
 	}
-	s.write(fmt.Sprintf("%-*s", margin, p.Severity), severityStyles[p.Severity], title, ui.Strong)
+	s.write(fmt.Sprintf("%-*s", margin, p.Severity), severityStyles[p.Severity], title, term.Strong)
 	if !full {
 		s.shortened = true
 		return
 	}
 
-	detail := func(label, text string) { s.write(fmt.Sprintf("%*s%-6s", margin, "", label), ui.Dim, text, ui.Plain) }
+	detail := func(label, text string) {
+		s.write(fmt.Sprintf("%*s%-6s", margin, "", label), term.Dim, text, term.Plain)
+	}
 	for _, evidence := range s.shorten(p.Evidence, s.items) {
 		detail("seen:", evidence)
 	}
@@ -166,14 +168,14 @@ func (s *screen) footer(r *examine.Report) {
 
 	if len(notes) > 0 {
 		s.WriteString("\n")
-		s.write("", ui.Plain, strings.Join(notes, " "), ui.Dim)
+		s.write("", term.Plain, strings.Join(notes, " "), term.Dim)
 	}
 }
 
 // list writes lines, the first with a label in the margin.
-func (s *screen) list(label string, style ui.Style, lines []string) {
+func (s *screen) list(label string, style term.Style, lines []string) {
 	for _, line := range lines {
-		s.write(fmt.Sprintf("%-*s", margin, label), style, line, ui.Plain)
+		s.write(fmt.Sprintf("%-*s", margin, label), style, line, term.Plain)
 		label = ""
 	}
 }
@@ -187,8 +189,8 @@ func (s *screen) shorten(lines []string, limit int) []string {
 }
 
 // write wraps text beside a label. Servers choose parts of the text, so it removes control characters.
-func (s *screen) write(label string, labelStyle ui.Style, text string, style ui.Style) {
-	for _, line := range ui.Wrap(ui.OneLine(text), s.width-len(label)) {
+func (s *screen) write(label string, labelStyle term.Style, text string, style term.Style) {
+	for _, line := range term.Wrap(term.OneLine(text), s.width-len(label)) {
 		s.WriteString(labelStyle.Paint(label, s.color) + style.Paint(line, s.color) + "\n")
 		label = strings.Repeat(" ", len(label))
 	}

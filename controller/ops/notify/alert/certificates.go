@@ -11,9 +11,9 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -48,7 +48,7 @@ func (t *ExpiryTracker) Run(ctx context.Context, thresholds []time.Duration, d D
 	for kind, source := range map[string]func(context.Context, window) ([]Certificate, error){
 		IssuedExpiry: t.issued, NodeExpiry: t.onNodes, FoundExpiry: t.found, ServedExpiry: t.served,
 	} {
-		if kind != IssuedExpiry && !duty.Covers(ctx, "system") {
+		if kind != IssuedExpiry && !tenantscope.Covers(ctx, "system") {
 			continue
 		}
 		// A source that fails keeps its alerts as they are, and does not stop the others.
@@ -63,7 +63,7 @@ func (t *ExpiryTracker) Run(ctx context.Context, thresholds []time.Duration, d D
 		return err
 	}
 	open = slices.DeleteFunc(open, func(a Alert) bool {
-		return !examined[a.Type] || a.Type == IssuedExpiry && !duty.Covers(ctx, a.Resource)
+		return !examined[a.Type] || a.Type == IssuedExpiry && !tenantscope.Covers(ctx, a.Resource)
 	})
 	return errors.Join(append(failures, announce(ctx, t.Store, t.Log, compareExpiry(all, open, thresholds, now), d, now))...)
 }

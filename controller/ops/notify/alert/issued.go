@@ -11,8 +11,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -60,7 +60,7 @@ func (t *ExpiryTracker) issued(ctx context.Context, w window) (out []Certificate
 func (t *ExpiryTracker) held(ctx context.Context) (out []Certificate, _ error) {
 	all, err := holder.All(ctx, t.Store)
 	for _, h := range all {
-		if duty.Covers(ctx, h.Name) && (!h.IsRevoked() || h.ProblemCode != "") {
+		if tenantscope.Covers(ctx, h.Name) && (!h.IsRevoked() || h.ProblemCode != "") {
 			out = append(out, Certificate{Type: IssuedExpiry, Group: h.Application(), Holder: h.Name, Label: h.Label(),
 				SHA256: [32]byte(h.SHA256), NotBefore: h.NotBefore, NotAfter: h.NotAfter})
 		}
@@ -84,7 +84,7 @@ func (t *ExpiryTracker) latestOfEachLineage(ctx context.Context, w window) (map[
 		if !last {
 			after = rows[scanPage-1]
 		}
-		rows = slices.DeleteFunc(rows, func(r issuedRow) bool { return !r.eligible || !duty.Covers(ctx, resource.Tenant(r.tenant)) })
+		rows = slices.DeleteFunc(rows, func(r issuedRow) bool { return !r.eligible || !tenantscope.Covers(ctx, resource.Tenant(r.tenant)) })
 		if err := t.addLineages(ctx, rows, lineages); err != nil {
 			return nil, err
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func alerts(a *cli.App) *cobra.Command {
@@ -24,7 +24,7 @@ func alerts(a *cli.App) *cobra.Command {
 			return err
 		}
 		slices.SortStableFunc(open, func(a, b api.Alert) int { return cmp.Compare(severityOf(b), severityOf(a)) })
-		view.Table = &ui.Table{Columns: []ui.Column{{Name: "SEVERITY"}, {Name: "TYPE"}, {Name: "SINCE"}, {Name: "SUMMARY"},
+		view.Table = &term.Table{Columns: []term.Column{{Name: "SEVERITY"}, {Name: "TYPE"}, {Name: "SINCE"}, {Name: "SUMMARY"},
 			{Name: "RESOURCE", Wide: true}, {Name: "NEXT", Wide: true}, {Name: "AFFECTS", Wide: true}}}
 		for _, x := range open {
 			if x.Silence != "" {

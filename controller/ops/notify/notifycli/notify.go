@@ -14,8 +14,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm notify` command.
@@ -62,7 +62,7 @@ func onChannel(a *cli.App, c *cobra.Command, run func(s *cli.Session, name strin
 }
 
 // listBoth lists what the caller may see of a collection, in the system and in the tenant.
-func listBoth[T any](s *cli.Session, list func(scope string) op.Request[op.Page[T]]) (items []T, view ui.View, err error) {
+func listBoth[T any](s *cli.Session, list func(scope string) op.Request[op.Page[T]]) (items []T, view term.View, err error) {
 	view.Items = []any{}
 	for _, scope := range []string{"system", s.TenantName()} {
 		more, raws, _, err := cli.List(s, list(scope), 0)
@@ -83,7 +83,7 @@ func list(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		view.Table = &ui.Table{Columns: []ui.Column{{Name: "CHANNEL"}, {Name: "TENANT", Wide: true}, {Name: "TYPE"},
+		view.Table = &term.Table{Columns: []term.Column{{Name: "CHANNEL"}, {Name: "TENANT", Wide: true}, {Name: "TYPE"},
 			{Name: "STATE", Style: cli.StateStyle}, {Name: "DELIVERED"}, {Name: "URL"}, {Name: "PROBLEM"}}}
 		for _, c := range channels {
 			view.Table.Add(shortName(c.Name), events.TenantOf(c.Name), c.Type, c.State, lastDelivery(s, c), c.URL,
@@ -102,8 +102,8 @@ func get(a *cli.App) *cobra.Command {
 	})
 }
 
-func channelView(s *cli.Session, c api.Channel) ui.View {
-	var p ui.Pairs
+func channelView(s *cli.Session, c api.Channel) term.View {
+	var p term.Pairs
 	p.Add("channel", "%s", c.Name)
 	p.Add("type", "%s", c.Type)
 	p.Add("url", "%s", c.URL)
@@ -139,7 +139,7 @@ func channelView(s *cli.Session, c api.Channel) ui.View {
 	p.Add("refused recipients", "%s", strings.Join(c.RefusedRecipients, ", "))
 	p.Add("delivered", "%s", lastDelivery(s, c))
 	p.Add("next event", "%s", fmt.Sprint(c.NextEvent))
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func test(a *cli.App) *cobra.Command {
@@ -149,8 +149,8 @@ func test(a *cli.App) *cobra.Command {
 			"resolves it. Exit code 3 if the message was not delivered.",
 		Example: "  csm notify test system/siem\n  csm notify test team-mail -T acme"}
 	return onChannel(a, c, func(s *cli.Session, name string, _ []string) error {
-		return cli.PrintSend(s, op.TestTenantChannel(name), func(_ *cli.Session, result api.ChannelTest) ui.View {
-			return ui.View{Text: fmt.Sprintf("%s delivered a test message through %s\n", result.Controller, shortName(name))}
+		return cli.PrintSend(s, op.TestTenantChannel(name), func(_ *cli.Session, result api.ChannelTest) term.View {
+			return term.View{Text: fmt.Sprintf("%s delivered a test message through %s\n", result.Controller, shortName(name))}
 		})
 	})
 }
@@ -188,7 +188,7 @@ func remove(a *cli.App) *cobra.Command {
 		if _, _, err := cli.SendConfirmed(s, op.DeleteTenantChannel(name)); err != nil || s.DryRun {
 			return err
 		}
-		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "deleted"},
+		return s.Print(term.View{Object: map[string]string{"name": name, "state": "deleted"},
 			Text: shortName(name) + " is deleted\n"})
 	})
 }

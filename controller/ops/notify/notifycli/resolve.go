@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func resolve(a *cli.App) *cobra.Command {
@@ -27,6 +27,6 @@ func resolve(a *cli.App) *cobra.Command {
 		if len(resolved) == 0 {
 			return failed
 		}
-		return errors.Join(failed, s.Print(ui.View{Object: map[string]any{"channel": name, "resolved": resolved}, Text: text}))
+		return errors.Join(failed, s.Print(term.View{Object: map[string]any{"channel": name, "resolved": resolved}, Text: text}))
 	})
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 type settingsFlags struct {
@@ -74,13 +74,13 @@ func settings(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
-		var p ui.Pairs
+		var p term.Pairs
 		p.Add("allowed destinations", "%s", cli.Pick(strings.Join(v.AllowedDestinations, ", "), "none"))
 		p.Add("expiry thresholds", "%s", strings.Join(v.ExpiryThresholds, ", "))
 		p.Add("raise after", "%s", v.RaiseAfter)
 		p.Add("resolve after", "%s", v.ResolveAfter)
 		p.Add("repeat after", "%s", v.RepeatAfter)
 		p.Add("web url", "%s", v.WebURL)
-		return s.Print(ui.View{Object: raw, Pairs: p})
+		return s.Print(term.View{Object: raw, Pairs: p})
 	})
 }

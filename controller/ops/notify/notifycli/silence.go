@@ -9,9 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func silences(a *cli.App) *cobra.Command {
@@ -54,14 +54,14 @@ func addSilence(a *cli.App) *cobra.Command {
 			}
 		}
 		body.ID, body.Reason, body.Resource = id, s.Reason, cmp.Or(body.Resource, namedCluster(s))
-		return cli.PrintSend(s, op.CreateTenantSilence(scope, body), func(s *cli.Session, x api.Silence) ui.View {
-			return ui.View{Table: silenceTable(s, x)}
+		return cli.PrintSend(s, op.CreateTenantSilence(scope, body), func(s *cli.Session, x api.Silence) term.View {
+			return term.View{Table: silenceTable(s, x)}
 		})
 	})
 }
 
-func silenceTable(s *cli.Session, all ...api.Silence) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "SILENCE"}, {Name: "RESOURCE"}, {Name: "ALERTS"}, {Name: "ENDS"}, {Name: "BY"},
+func silenceTable(s *cli.Session, all ...api.Silence) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "SILENCE"}, {Name: "RESOURCE"}, {Name: "ALERTS"}, {Name: "ENDS"}, {Name: "BY"},
 		{Name: "REASON"}}}
 	for _, x := range all {
 		t.Add(shortName(x.Name), x.Resource, cmp.Or(x.AlertType, "all"), s.Ago(x.ExpireTime), resource.ActorName(x.Creator), x.Reason)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/wneessen/go-mail"
 
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
@@ -21,7 +21,7 @@ func (s *Sender) composeMail(messages []Message) (*mail.Msg, error) {
 	}
 	m.Subject(mailSubject(messages))
 	m.SetDateWithValue(s.options.Now())
-	m.SetUserAgent("csm/" + cli.Version)
+	m.SetUserAgent("csm/" + term.Version)
 	m.SetGenHeader("Auto-Submitted", "auto-generated") // RFC 3834: no out-of-office replies
 	var body strings.Builder
 	for _, message := range messages {

@@ -5,7 +5,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // ocsfVersion is the version of the schema that the events follow.
@@ -41,7 +41,7 @@ func ocsfEvent(m Message) object {
 	class, activity, e := ocsfClass(m)
 	metadata := object{
 		"version": ocsfVersion, "uid": m.ID, "event_code": m.Type, "log_name": m.System,
-		"product": object{"name": "CSM", "vendor_name": "CSM", "version": cli.Version},
+		"product": object{"name": "CSM", "vendor_name": "CSM", "version": term.Version},
 	}
 	if m.Sequence != nil {
 		metadata["sequence"] = *m.Sequence

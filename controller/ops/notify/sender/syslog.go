@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
@@ -181,7 +181,7 @@ func formatCEF(m Message) (text string, overflows bool) {
 	}
 	header := func(s string) string { return cefHeader.Replace(clip.Ellipsis(oneLine(s), 512)) }
 	return fmt.Sprintf("CEF:0|CSM|csm-controller|%s|%s|%s|%d|%s",
-		header(cli.Version), header(m.Type), header(m.Summary), m.codes().cef, strings.Join(extension, " ")), overflows
+		header(term.Version), header(m.Type), header(m.Summary), m.codes().cef, strings.Join(extension, " ")), overflows
 }
 
 // sourceIP parses an IP address with or without a port.

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/egress"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // transport makes the connections to one host.
@@ -126,7 +126,7 @@ func (s *Sender) post(ctx context.Context, body []byte, header http.Header) (ans
 	}
 	maps.Copy(req.Header, header)
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set("User-Agent", "csm/"+cli.Version)
+	req.Header.Set("User-Agent", "csm/"+term.Version)
 	resp, err := s.http.RoundTrip(req)
 	if err != nil {
 		return nil, err

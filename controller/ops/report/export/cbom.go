@@ -18,7 +18,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/content"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 type object = map[string]any
@@ -30,7 +30,7 @@ func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 func WriteCBOM(w io.Writer, tenant string, now time.Time, each func(visit func(content.Certificate) error) error,
 	eachPort func(visit func(inventory.Port) error) error) error {
 	metadata, err := json.Marshal(object{"timestamp": timestamp(now), "lifecycles": []object{{"phase": "operations"}},
-		"tools":     object{"components": []object{{"type": "application", "name": "csm", "version": cli.Version}}},
+		"tools":     object{"components": []object{{"type": "application", "name": "csm", "version": term.Version}}},
 		"component": object{"type": "platform", "name": tenant, "description": "The inventory of a CSM tenant"}})
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // user runs csm against a controller.
@@ -62,9 +62,9 @@ func (u user) csm(code int, command string, texts ...string) string {
 	var out, errs bytes.Buffer
 	env := map[string]string{"HOME": u.TempDir(), "CSM_SERVER": u.w.Server.URL, "CSM_CA_PIN": u.w.Pin, "CSM_CERT": u.cert, "CSM_KEY": u.key}
 	root := commands.Root()
-	g := ui.Of(root)
+	g := term.Of(root)
 	g.In, g.Out, g.Err, g.Now, g.Env = strings.NewReader(""), &out, &errs, u.w.Log.Clock.Now, func(k string) string { return env[k] }
-	if got := ui.Run(u.Context(), root, strings.Fields(command)); got != code {
+	if got := term.Run(u.Context(), root, strings.Fields(command)); got != code {
 		u.Fatalf("csm %s: exit code %d, want %d\n%.2000s%s", command, got, code, &out, &errs)
 	}
 	for _, text := range texts {

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func addDefinitionFlags(c *cobra.Command, d *api.ReportDefinition) {
@@ -31,13 +31,13 @@ func sourcesCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: columns("SOURCE", "FIELD", "TYPE", "VALUES")}
+		t := &term.Table{Columns: columns("SOURCE", "FIELD", "TYPE", "VALUES")}
 		for _, source := range all.Sources {
 			for _, f := range source.Fields {
 				t.Add(source.Name, f.Name, f.Type, strings.Join(f.Values, ","))
 			}
 		}
-		return s.Print(ui.View{Object: raw, Table: t})
+		return s.Print(term.View{Object: raw, Table: t})
 	})
 }
 
@@ -52,9 +52,9 @@ func previewCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{}
+		t := &term.Table{}
 		for _, c := range p.Table.Columns {
-			t.Columns = append(t.Columns, ui.Column{Name: strings.ToUpper(c.Title), Right: c.Type == "number"})
+			t.Columns = append(t.Columns, term.Column{Name: strings.ToUpper(c.Title), Right: c.Type == "number"})
 		}
 		for _, row := range p.Table.Rows {
 			t.Add(cellsOf(row)...)
@@ -62,7 +62,7 @@ func previewCommand(a *cli.App) *cobra.Command {
 		if len(p.Table.Rows) < p.Total {
 			s.Say("these are the first %d of %d rows", len(p.Table.Rows), p.Total)
 		}
-		return s.Print(ui.View{Object: raw, Table: t})
+		return s.Print(term.View{Object: raw, Table: t})
 	})
 }
 
@@ -89,9 +89,9 @@ func saveCommand(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&d.Title, "title", "", "title of the report (default: its name)")
 	c.Flags().StringVar(&d.Chart, "chart", "", "bar or line; needs --group-by")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		return cli.PrintSend(s, op.SaveReport(s.NameIn("reports", args[0]), d), func(*cli.Session, api.Report) ui.View {
+		return cli.PrintSend(s, op.SaveReport(s.NameIn("reports", args[0]), d), func(*cli.Session, api.Report) term.View {
 			s.Say("saved; write it with: csm report run %s", args[0])
-			return ui.View{}
+			return term.View{}
 		})
 	})
 }

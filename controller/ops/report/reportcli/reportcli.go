@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm report` command.
@@ -21,9 +21,9 @@ func Command(a *cli.App) *cobra.Command {
 		cli.Group("schedule", "Run reports on a schedule", scheduleSetCommand(a), scheduleListCommand(a), scheduleDeleteCommand(a)))
 }
 
-func columns(names ...string) (all []ui.Column) {
+func columns(names ...string) (all []term.Column) {
 	for _, name := range names {
-		all = append(all, ui.Column{Name: name})
+		all = append(all, term.Column{Name: name})
 	}
 	return all
 }

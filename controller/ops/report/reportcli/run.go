@@ -15,10 +15,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func addOptionFlags(c *cobra.Command, o *api.ReportOptions) {
@@ -121,5 +121,5 @@ func download(s *cli.Session, name, out string) error {
 		return fault.Wrap(err, fault.Invalid, "not-written", "%s cannot be written", out).
 			Do("run `csm report download %s --out FILE`", resource.Last(name))
 	}
-	return s.Print(ui.View{Object: raw, Text: out + "\n"})
+	return s.Print(term.View{Object: raw, Text: out + "\n"})
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func scheduleSetCommand(a *cli.App) *cobra.Command {
@@ -27,9 +27,9 @@ func scheduleSetCommand(a *cli.App) *cobra.Command {
 		spec.Format, spec.Profile, spec.Days, spec.Month = o.Format, o.Profile, o.Days, o.Month
 		spec.Filter, spec.Channels = o.Filter, o.Channels
 		r := op.SaveReportSchedule(s.NameIn("reportSchedules", args[0]), spec)
-		return cli.PrintSend(s, r, func(s *cli.Session, saved api.ReportSchedule) ui.View {
+		return cli.PrintSend(s, r, func(s *cli.Session, saved api.ReportSchedule) term.View {
 			s.Say("saved; the next run is at %s", s.At(saved.NextTime))
-			return ui.View{}
+			return term.View{}
 		})
 	})
 }

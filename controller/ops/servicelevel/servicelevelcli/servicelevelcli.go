@@ -15,8 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const defaultObjective = "99.9"
@@ -46,13 +46,13 @@ func Command(a *cli.App) *cobra.Command {
 		if report.ControlPlane.Availability == nil {
 			s.Say("nothing was measured in %s", report.Month)
 		}
-		return s.Print(ui.View{Object: raw,
+		return s.Print(term.View{Object: raw,
 			Table: table(slices.Concat([]api.ServiceLevel{report.ControlPlane}, report.Tenants, report.Clusters))})
 	})
 }
 
-func table(all []api.ServiceLevel) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NAME"}, {Name: "AVAILABILITY", Right: true}, {Name: "BUDGET LEFT", Right: true},
+func table(all []api.ServiceLevel) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "NAME"}, {Name: "AVAILABILITY", Right: true}, {Name: "BUDGET LEFT", Right: true},
 		{Name: "RENEWALS", Right: true}, {Name: "FAILED", Right: true}, {Name: "MEAN", Right: true}, {Name: "LONGEST", Right: true}}}
 	for _, l := range all {
 		t.Add(l.Name, percent(l.Availability, 3), percent(l.ErrorBudgetLeft, 0), strconv.Itoa(l.Renewals), strconv.Itoa(l.FailedRenewals),

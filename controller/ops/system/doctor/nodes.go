@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // longFreeze is the age at which a freeze was probably forgotten.
@@ -65,9 +65,9 @@ func expiringLeaves(f Facts, l Limits) (out []Finding) {
 				continue
 			}
 
-			when := "expires " + cli.Ago(f.Now, s.NotAfter)
+			when := "expires " + term.Ago(f.Now, s.NotAfter)
 			if left <= 0 {
-				when = "expired " + cli.Ago(f.Now, s.NotAfter) + ": do NOT restart this node"
+				when = "expired " + term.Ago(f.Now, s.NotAfter) + ": do NOT restart this node"
 			}
 			c := health.LeafExpires.On(n.Name, "the certificate of store %s %s; why it was not renewed: %s",
 				resource.Last(s.Name), when, n.Why).WorstIf(left <= l.Critical)
@@ -123,7 +123,7 @@ func freezes(f Facts, l Limits) (out []Finding) {
 
 // JudgeFreeze returns the condition of a freeze, given the nodes of any scope whose certificates expire soon.
 func JudgeFreeze(z api.Freeze, expiring []string, now time.Time) health.Condition {
-	c := frozen.On(z.Scope, "frozen since %s by %s (%s)", cli.Ago(now, z.Since), resource.ActorName(z.Actor), z.Reason).
+	c := frozen.On(z.Scope, "frozen since %s by %s (%s)", term.Ago(now, z.Since), resource.ActorName(z.Actor), z.Reason).
 		Run(nodehealth.UnfreezeCommand(z.Scope)).Via(health.Unfreeze)
 	due := slices.DeleteFunc(slices.Clone(expiring), func(node string) bool {
 		return z.Scope != "system" && !strings.HasPrefix(node+"/", z.Scope+"/")

@@ -15,8 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
@@ -107,7 +107,7 @@ func (f Facts) Safety() (*safety.Verdict, *safety.Rule) {
 		c.Nodes = append(c.Nodes, safety.Node{})
 	}
 	// The assessment may be from before the password was retired. From then on, only the agents' attempts count.
-	if f.HasDefaultPassword && !f.Declared.Requires(tlschange.NoDefaultPassword) {
+	if f.HasDefaultPassword && !f.Declared.Requires(nodeconfig.NoDefaultPassword) {
 		c.Failed = []string{safety.DefaultPassword}
 	}
 	c.Other = f.describeExposures()

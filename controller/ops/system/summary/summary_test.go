@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety/safetytest"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 const prod = "tenants/a/clusters/prod"
@@ -166,7 +166,7 @@ func TestTheRolesShowADefaultPasswordThatNoAgentHasTried(t *testing.T) {
 		t.Errorf("without an attempt: got %+v, want not safe", got)
 	}
 
-	f.Declared.Required = []string{tlschange.NoDefaultPassword}
+	f.Declared.Required = []string{nodeconfig.NoDefaultPassword}
 	if got := Of(f).Safety; len(got.Failed) > 0 {
 		t.Errorf("without an attempt, after the password was retired: got %+v, want no failed rule", got)
 	}

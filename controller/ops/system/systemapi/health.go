@@ -12,8 +12,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
@@ -33,7 +33,7 @@ type Health struct {
 
 // Version is the response of /v1/version.
 type Version struct {
-	cli.Build
+	term.Build
 	API         string `json:"api" doc:"version of this API"`
 	Controller  string `json:"controller"`
 	Region      string `json:"region"`
@@ -90,7 +90,7 @@ func (s *api) healthRoutes() {
 		Tags:    []string{"health"},
 		Summary: "Get the version of the controller that answers"}, rest.Public,
 		func(context.Context, *struct{}) (*rest.Body[Version], error) {
-			return &rest.Body[Version]{Body: Version{Build: cli.BuildInfo(), API: "v1", Controller: s.Name,
+			return &rest.Body[Version]{Body: Version{Build: term.BuildInfo(), API: "v1", Controller: s.Name,
 				Region: s.Env.Region, TrustDomain: s.TrustDomain}}, nil
 		})
 }
@@ -148,7 +148,7 @@ func leaderCheck(h consensus.Health) Check {
 	case h.Age == consensus.AgeUnknown:
 		c.OK, c.Detail, c.Remedy = false, "no contact with a leader since startup", noLeaderRemedy
 	case h.Age > staleAfter:
-		c.OK, c.Detail, c.Remedy = false, "the state is "+cli.Span(h.Age)+" old: no leader, or cut off", noLeaderRemedy
+		c.OK, c.Detail, c.Remedy = false, "the state is "+term.Span(h.Age)+" old: no leader, or cut off", noLeaderRemedy
 	case h.Leader == "":
 		c.Detail = "an election is under way"
 	}
@@ -180,7 +180,7 @@ func clockCheck(h consensus.Health) Check {
 	case h.ClockWrong != nil:
 		c.OK, c.Detail, c.Remedy = false, h.ClockWrong.Message, h.ClockWrong.Remedy
 	case h.ClockAhead > consensus.MaxClockOffset:
-		c.Detail = "the clock of the state is " + cli.Span(h.ClockAhead) + " ahead; it steps back once the upgrade is finalized"
+		c.Detail = "the clock of the state is " + term.Span(h.ClockAhead) + " ahead; it steps back once the upgrade is finalized"
 	}
 	return c
 }

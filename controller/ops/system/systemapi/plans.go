@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/ops/upgrade"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -30,7 +30,7 @@ func (s *api) plans() {
 
 // freezeVersion stands in for an ETag, which the system does not have.
 func (s *api) freezeVersion(ctx context.Context, _ string) (string, error) {
-	z, err := s.Fleet.FreezeOn(ctx, record.System)
+	z, err := s.Fleet.FreezeOn(ctx, fleetdb.System)
 	if z == nil {
 		return "", err
 	}

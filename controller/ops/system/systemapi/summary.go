@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -71,7 +71,7 @@ func (s *api) protections(ctx context.Context, cluster string, current bool) ([]
 	}
 
 	return slices.DeleteFunc(c.Protections(), func(p protection.Protection) bool {
-		return p.Proof == "" || !p.Required && !slices.Contains(tlschange.SettingProtections, p.Name)
+		return p.Proof == "" || !p.Required && !slices.Contains(nodeconfig.SettingProtections, p.Name)
 	}), err
 }
 

@@ -8,13 +8,13 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func (s *api) systemRoutes() {
@@ -39,11 +39,11 @@ func (s *api) systemRoutes() {
 			return &rest.Body[Verification]{Body: v}, err
 		})
 	s.systemVerb("freezeSystem", "freeze", "Stop all changes on all nodes", func(ctx context.Context, w rest.Why) error {
-		return s.Fleet.Freeze(ctx, record.System, w.Reason, w.Until, rest.Actor(ctx))
+		return s.Fleet.Freeze(ctx, fleetdb.System, w.Reason, w.Until, rest.Actor(ctx))
 	})
 	s.systemVerb("unfreezeSystem", "unfreeze", "Lift the freeze of the system; freezes below it stay",
 		func(ctx context.Context, w rest.Why) error {
-			return s.Fleet.Unfreeze(ctx, record.System, w.Reason, rest.Actor(ctx))
+			return s.Fleet.Unfreeze(ctx, fleetdb.System, w.Reason, rest.Actor(ctx))
 		})
 	s.systemVerb("giveGrace", "grace",
 		"Let agents renew identities that expired too long ago, until a time; revoked identities stay revoked",
@@ -98,7 +98,7 @@ func (s *api) status(ctx context.Context) (Status, error) {
 		Applied: st.Applied, AgeMs: -1, Quorum: st.Quorum, Writes: string(st.Writes), Problems: append([]string{}, st.Problems...),
 		Controllers: []Controller{},
 		Freezes:     append([]freeze.Freeze{}, freezes...), Pin: s.Pin(ctx), control: st, isTrial: s.Env.IsTrial}
-	out.FIPS, out.FIPSModule = cli.FIPS()
+	out.FIPS, out.FIPSModule = term.FIPS()
 	if out.Grace, err = s.Grace.Current(ctx); err != nil {
 		return Status{}, err
 	}
@@ -150,7 +150,7 @@ func stateOf(s Status) string {
 		return "degraded"
 	}
 	for _, f := range s.Freezes {
-		if f.Scope == record.System {
+		if f.Scope == fleetdb.System {
 			return "frozen"
 		}
 	}

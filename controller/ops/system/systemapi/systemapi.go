@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
@@ -31,7 +31,7 @@ type Deps struct {
 	// These supply the work in progress for the summaries of clusters.
 	Rollouts   *rollout.Rollouts
 	Rotations  *rotation.Rotations
-	Migrations migration.Migrations
+	Migrations securing.Migrations
 	// Health holds the conditions of all features.
 	Health *health.Sources
 	// Pin returns the pin of the system CA's signing root, or "" if it is unknown.

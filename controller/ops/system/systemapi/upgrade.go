@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/supported"
-	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // longUpgrade is the age at which an unfinished upgrade is a warning. Until then, being able to roll back is worth more.
@@ -39,7 +39,7 @@ var (
 func upgradeConditions(u consensus.Upgrade, now time.Time) []health.Condition {
 	began := ""
 	if !u.Since.IsZero() {
-		began = ", since " + cli.Span(max(now.Sub(u.Since), 0))
+		began = ", since " + term.Span(max(now.Sub(u.Since), 0))
 	}
 	missing := ""
 	if len(u.Behind) > 0 {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -44,20 +44,20 @@ func (s *api) workByCluster(ctx context.Context) (map[string][]summary.ClusterWo
 	return work, nil
 }
 
-func titleOf(m migration.Migration) string {
+func titleOf(m securing.Migration) string {
 	if m.Back {
 		return "rollback of the " + m.Title()
 	}
 	return m.Title()
 }
 
-func activityOf(m migration.Migration) summary.Activity {
+func activityOf(m securing.Migration) summary.Activity {
 	switch {
 	case m.Back:
 		return summary.RollingBack
-	case m.Goal == migration.Restart:
+	case m.Goal == securing.Restart:
 		return summary.Restarting
-	case m.Goal == migration.Secure:
+	case m.Goal == securing.Secure:
 		return summary.Securing
 	}
 	return summary.Migrating
@@ -75,7 +75,7 @@ func workConditions(clusters []summary.Facts, known []health.Condition) (out []h
 	for _, f := range clusters {
 		for _, w := range f.Work {
 			isItsWait := func(c health.Condition) bool { return c.Resource == f.Cluster.Name && w.IsResumedBy(c.Kind().WaitsFor) }
-			if !f.Current || w.State == migration.Halted {
+			if !f.Current || w.State == securing.Halted {
 				continue
 			}
 			if slices.ContainsFunc(known, isItsWait) {

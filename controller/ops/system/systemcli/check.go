@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
@@ -47,17 +47,17 @@ func Check(a *cli.App) *cobra.Command {
 		"expiry: WARNING when a node's certificate expires within this time")
 	c.Flags().Var(duration.Flag(&l.Critical, l.Critical), "critical",
 		"expiry: CRITICAL when a node's certificate expires within this time")
-	c.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return unknown(ui.Of(cmd), err) })
+	c.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return unknown(term.Of(cmd), err) })
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		for _, x := range args {
 			if !slices.Contains(health.Checks, x) {
-				return unknown(ui.Of(cmd), fault.New(fault.Invalid, "usage",
+				return unknown(term.Of(cmd), fault.New(fault.Invalid, "usage",
 					"there is no check %.40q: use %s; name a cluster with -c", x, strings.Join(health.Checks, ", ")))
 			}
 		}
 		s, err := a.Open(cmd)
 		if err != nil {
-			return unknown(ui.Of(cmd), err)
+			return unknown(term.Of(cmd), err)
 		}
 		s.Client.OmitsAge = true // a plug-in prints only its line
 
@@ -66,11 +66,11 @@ func Check(a *cli.App) *cobra.Command {
 		}
 		e, err := examine(s, l)
 		if err != nil {
-			return unknown(ui.Of(cmd), err)
+			return unknown(term.Of(cmd), err)
 		}
 		for _, err := range e.missing {
 			if fault.Is(err, fault.NotFound) { // a mistyped name: nothing below it was checked
-				return unknown(ui.Of(cmd), err)
+				return unknown(term.Of(cmd), err)
 			}
 		}
 		if slices.Contains(args, health.CheckSafety) && e.diagnosis.Nodes > 0 {
@@ -82,7 +82,7 @@ func Check(a *cli.App) *cobra.Command {
 		if code == nagiosOK {
 			return nil
 		}
-		return ui.Exit(code)
+		return term.Exit(code)
 	}
 	return c
 }
@@ -104,9 +104,9 @@ func missingVerdicts(s *cli.Session) (missing []error) {
 	return missing
 }
 
-func unknown(g *ui.Global, err error) error {
+func unknown(g *term.Global, err error) error {
 	fmt.Fprintf(g.Out, "CSM UNKNOWN - %s\n", oneLine(fault.From(err).Error()))
-	return ui.Exit(nagiosUnknown)
+	return term.Exit(nagiosUnknown)
 }
 
 // nagios returns the exit code and the line for the named checks.
@@ -168,7 +168,7 @@ func isSafetyUnknown(f doctor.Finding) bool { return f.Type == doctor.SafetyUnkn
 
 // oneLine removes line ends, control characters and the bar that starts performance data.
 func oneLine(s string) string {
-	return strings.ReplaceAll(ui.OneLine(strings.TrimSpace(s)), "|", "/")
+	return strings.ReplaceAll(term.OneLine(strings.TrimSpace(s)), "|", "/")
 }
 
 // perfdata formats the figures as the plug-in guidelines require: label=value[unit];[warn];[crit];[min];[max].

@@ -6,7 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func systemConfirmClock(a *cli.App) *cobra.Command {
@@ -29,6 +29,6 @@ func systemConfirmClock(a *cli.App) *cobra.Command {
 		if s.DryRun {
 			text = ""
 		}
-		return s.Print(ui.View{Object: raw, Prose: true, Text: text})
+		return s.Print(term.View{Object: raw, Prose: true, Text: text})
 	})
 }

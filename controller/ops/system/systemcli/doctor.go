@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Doctor returns the `csm doctor` command.
@@ -61,7 +61,7 @@ func sayLacks(s *cli.Session, lacks []doctor.Finding) {
 
 	s.Say("\nProduction still lacks:")
 	for _, f := range lacks {
-		s.Say("  - %s\n    do:  %s", ui.OneLine(f.Message), ui.OneLine(f.Next))
+		s.Say("  - %s\n    do:  %s", term.OneLine(f.Message), term.OneLine(f.Next))
 	}
 }
 
@@ -71,7 +71,7 @@ func failsDoctor(f doctor.Finding) bool {
 
 func printFindings(s *cli.Session, findings []doctor.Finding) error {
 	if s.Machine() {
-		return s.Print(ui.View{Object: findings})
+		return s.Print(term.View{Object: findings})
 	}
 
 	var shown []api.DoctorFinding
@@ -84,7 +84,7 @@ func printFindings(s *cli.Session, findings []doctor.Finding) error {
 		_, err := fmt.Fprint(s.Out, cli.FindingsText(shown))
 		return err
 	}
-	return s.Print(ui.View{Prose: true, Text: strings.Join(cli.CauseParagraphs(shown), "")})
+	return s.Print(term.View{Prose: true, Text: strings.Join(cli.CauseParagraphs(shown), "")})
 }
 
 func findingText(f doctor.Finding) string {

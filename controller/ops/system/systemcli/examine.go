@@ -15,9 +15,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/staleness"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // examination holds what doctor and check learn about a system.
@@ -161,7 +161,7 @@ func (e examination) serverFindings() (out []doctor.Finding) {
 func (e examination) credentialFindings() (out []doctor.Finding) {
 	if !e.ownExpiry.IsZero() && e.ownExpiry.Sub(e.now) <= 7*24*time.Hour {
 		out = append(out, doctor.Finding{Severity: doctor.Warning, Code: "own-certificate", Check: health.CheckExpiry,
-			Message: "your own client certificate expires " + ui.Ago(e.now, e.ownExpiry),
+			Message: "your own client certificate expires " + term.Ago(e.now, e.ownExpiry),
 			Next:    "csm-controller admin add NAME   # on a controller's host"})
 	}
 	// The connection succeeded, so the pinned root vouches for the one that signs now.

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func systemGrace(a *cli.App) *cobra.Command {
@@ -56,6 +56,6 @@ func systemGrace(a *cli.App) *cobra.Command {
 		if s.DryRun {
 			text = ""
 		}
-		return s.Print(ui.View{Object: raw, Prose: true, Text: text})
+		return s.Print(term.View{Object: raw, Prose: true, Text: text})
 	})
 }

@@ -18,9 +18,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Status returns the `csm status` command.
@@ -64,7 +64,7 @@ func addressWarnings(s *cli.Session, st api.Status) []doctor.Finding {
 
 func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []doctor.Finding) error {
 	if s.Machine() || s.Format() == "name" {
-		return s.Print(ui.View{Object: raw})
+		return s.Print(term.View{Object: raw})
 	}
 	judged, err := printClusters(s, st)
 	if err != nil {
@@ -76,11 +76,11 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 		st = withoutJudged(st, judged)
 	}
 
-	var p ui.Pairs
+	var p term.Pairs
 	if isBrief && isControlPlaneSound(st) {
 		p.Add("controllers", "%s", describeControllers(st))
 		addProblems(s, &p, st, warnings)
-		return s.Print(ui.View{Pairs: p})
+		return s.Print(term.View{Pairs: p})
 	}
 
 	p.Add("system", "%s  %s", st.ClusterID, state)
@@ -91,18 +91,18 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	p.Add("answered by", "%s", st.Controller)
 	p.Add("applied", "%d in term %d", st.Applied, st.Term)
 	if st.AgeMs >= 0 {
-		p.Add("age of state", "%s", ui.Span(time.Duration(st.AgeMs*float64(time.Millisecond))))
+		p.Add("age of state", "%s", term.Span(time.Duration(st.AgeMs*float64(time.Millisecond))))
 	} else {
 		p.Add("age of state", "unknown")
 	}
 	p.Add("system CA pin", "%s", st.CAPin)
-	p.Add("FIPS 140-3", "%s", ui.FIPSText(st.Fips140, st.Fips140Module))
-	if err := s.Print(ui.View{Pairs: p}); err != nil {
+	p.Add("FIPS 140-3", "%s", term.FIPSText(st.Fips140, st.Fips140Module))
+	if err := s.Print(term.View{Pairs: p}); err != nil {
 		return err
 	}
 	if len(st.Regions) > 0 { // none if the caller's role does not cover the system
 		fmt.Fprintln(s.Out)
-		if err := s.Print(ui.View{Table: regionTable(s, st)}); err != nil {
+		if err := s.Print(term.View{Table: regionTable(s, st)}); err != nil {
 			return err
 		}
 	}
@@ -113,7 +113,7 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	return s.Print(controllersView(st.Controllers))
 }
 
-func addProblems(s *cli.Session, p *ui.Pairs, st api.Status, warnings []doctor.Finding) {
+func addProblems(s *cli.Session, p *term.Pairs, st api.Status, warnings []doctor.Finding) {
 	for _, f := range st.Freezes {
 		p.Add("frozen", "%s", s.FreezeText(f))
 	}
@@ -185,17 +185,17 @@ func printClusters(s *cli.Session, st api.Status) ([]api.ClusterSummary, error) 
 		return nil, nil
 	}
 
-	if err := s.Print(ui.View{Table: fleetcli.SummaryTable(s, clusters)}); err != nil {
+	if err := s.Print(term.View{Table: fleetcli.SummaryTable(s, clusters)}); err != nil {
 		return nil, err
 	}
 
-	err := s.Print(ui.View{Prose: true, Text: fleetcli.VerdictLines(clusters)})
+	err := s.Print(term.View{Prose: true, Text: fleetcli.VerdictLines(clusters)})
 	fmt.Fprintln(s.Out)
 	return clusters, err
 }
 
-func regionTable(s *cli.Session, st api.Status) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "REGION"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"},
+func regionTable(s *cli.Session, st api.Status) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "REGION"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"},
 		{Name: "CONTROLLERS", Right: true}, {Name: "VOTERS", Right: true}, {Name: "AGENTS", Right: true},
 		{Name: "TO LEADER", Right: true}}}
 	for _, r := range st.Regions {
@@ -239,16 +239,16 @@ func offset(ms float64) string {
 }
 
 // controllersView says whose view it is, if that controller cannot speak for the others.
-func controllersView(cs []api.Controller) ui.View {
-	view := ui.View{Table: controllerTable(cs)}
+func controllersView(cs []api.Controller) term.View {
+	view := term.View{Table: controllerTable(cs)}
 	if !slices.ContainsFunc(cs, func(c api.Controller) bool { return c.Leader }) {
 		view.Note = "The controller that answers knows no leader. Those that it cannot reach may still work, and may have one."
 	}
 	return view
 }
 
-func controllerTable(cs []api.Controller) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "REGION"},
+func controllerTable(cs []api.Controller) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "REGION"},
 		{Name: "ZONE", Wide: true}, {Name: "REACHABLE", Style: cli.StateStyle},
 		{Name: "LAG", Right: true}, {Name: "CLOCK", Right: true}, {Name: "DISK FREE", Right: true}, {Name: "VERSION"},
 		{Name: "ADDRESS"}, {Name: "KEY", Wide: true}}}
@@ -275,8 +275,8 @@ func verifyStates(s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "INDEX", Right: true}, {Name: "ROWS", Right: true},
-		{Name: "CHECKSUM OF THE STATE"}, {Name: "ERROR", Style: func(string) ui.Style { return ui.Bad }}}}
+	t := &term.Table{Columns: []term.Column{{Name: "CONTROLLER"}, {Name: "INDEX", Right: true}, {Name: "ROWS", Right: true},
+		{Name: "CHECKSUM OF THE STATE"}, {Name: "ERROR", Style: func(string) term.Style { return term.Bad }}}}
 	for _, c := range v.Controllers {
 		t.Add(resource.Last(c.Controller), fmt.Sprint(c.Index), fmt.Sprint(c.Rows), c.SHA256, c.Error)
 	}
@@ -284,7 +284,7 @@ func verifyStates(s *cli.Session) error {
 	if !v.Consistent {
 		note = "NOT all controllers answered with the same state"
 	}
-	if err := s.Print(ui.View{Object: raw, Table: t, Note: note}); err != nil || v.Consistent {
+	if err := s.Print(term.View{Object: raw, Table: t, Note: note}); err != nil || v.Consistent {
 		return err
 	}
 	return fault.New(fault.Differs, "inconsistent", "the states could not be shown to be equal").

@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
@@ -31,7 +31,7 @@ func systemControllers(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "controllers", Short: "List controllers, including those that ask to join", Args: cobra.NoArgs,
 		Example: "  csm system controllers -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return cli.PrintItems(s, op.ListControllers(), 0, func(_ *cli.Session, all []api.Controller) ui.View {
+		return cli.PrintItems(s, op.ListControllers(), 0, func(_ *cli.Session, all []api.Controller) term.View {
 			return controllersView(all)
 		})
 	})
@@ -60,7 +60,7 @@ func systemToken(a *cli.App) *cobra.Command {
 			return err
 		}
 		if s.DryRun || s.Machine() {
-			return s.Print(ui.View{Object: raw})
+			return s.Print(term.View{Object: raw})
 		}
 
 		var flags []string
@@ -72,7 +72,7 @@ func systemToken(a *cli.App) *cobra.Command {
 			flags = append(flags, "--region", cli.DefaultRegion)
 		}
 		join := cli.ControllerJoin("csm-controller", joinPeers(st), t.CAPin, t.Token, flags...)
-		return s.Print(ui.View{Object: raw, Text: fmt.Sprintf(joinCommands, join, cli.Pick(body.Controller, "NAME"))})
+		return s.Print(term.View{Object: raw, Text: fmt.Sprintf(joinCommands, join, cli.Pick(body.Controller, "NAME"))})
 	})
 }
 
@@ -108,7 +108,7 @@ func systemApprove(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.PrintRaw(raw, ui.View{Table: controllerTable([]api.Controller{v})})
+		return s.PrintRaw(raw, term.View{Table: controllerTable([]api.Controller{v})})
 	})
 }
 
@@ -137,7 +137,7 @@ func systemRemove(a *cli.App) *cobra.Command {
 		if _, _, err := cli.SendConfirmed(s, request); err != nil || s.DryRun {
 			return err
 		}
-		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "removed"},
+		return s.Print(term.View{Object: map[string]string{"name": name, "state": "removed"},
 			Text: args[0] + " is removed\n"})
 	})
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func systemUnseal(a *cli.App) *cobra.Command {
@@ -82,7 +82,7 @@ func sealedControllers(s *cli.Session) (names []string, err error) {
 }
 
 func printUnsealing(s *cli.Session, all []api.Unsealing) error {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "SHARES", Right: true},
+	t := &term.Table{Columns: []term.Column{{Name: "CONTROLLER"}, {Name: "SHARES", Right: true},
 		{Name: "STATE", Style: cli.StateStyle}}}
 	for _, v := range all {
 		shares, st := fmt.Sprintf("%d of %d", v.Have, v.Need), "sealed"
@@ -94,5 +94,5 @@ func printUnsealing(s *cli.Session, all []api.Unsealing) error {
 		}
 		t.Add(resource.Last(v.Controller), shares, st)
 	}
-	return s.Print(ui.View{Object: all, Table: t})
+	return s.Print(term.View{Object: all, Table: t})
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/supported"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Upgrade returns the `csm system plan-upgrade` command.
@@ -31,14 +31,14 @@ func Upgrade(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&version, "release", "",
 		"release to be installed; default: that of csm, or a newer one that a controller runs")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		p, raw, err := readPlanFor(s, cli.Pick(version, ui.Version))
+		p, raw, err := readPlanFor(s, cli.Pick(version, term.Version))
 		if err != nil {
 			return err
 		}
 		if raw, err = addTooOldAgents(s, &p, raw); err != nil {
 			return err
 		}
-		if err := s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, s.Now())}); err != nil {
+		if err := s.Print(term.View{Object: raw, Prose: true, Text: planText(p, s.Now())}); err != nil {
 			return err
 		}
 		if len(p.Findings) > 0 {
@@ -61,10 +61,10 @@ var planStates = map[string]string{
 
 func planText(p upgrade.UpgradePlan, now time.Time) string {
 	var b strings.Builder
-	line := func(format string, args ...any) { fmt.Fprintln(&b, ui.OneLine(fmt.Sprintf(format, args...))) }
+	line := func(format string, args ...any) { fmt.Fprintln(&b, term.OneLine(fmt.Sprintf(format, args...))) }
 	since := ""
 	if !p.Since.IsZero() {
-		since = ", since " + ui.Span(max(now.Sub(p.Since), 0))
+		since = ", since " + term.Span(max(now.Sub(p.Since), 0))
 	}
 	switch {
 	case p.Complete():
@@ -84,20 +84,20 @@ func planText(p upgrade.UpgradePlan, now time.Time) string {
 			continue
 		}
 		if s.Controller != "" {
-			fmt.Fprintf(&b, "         on %s:\n", ui.OneLine(s.Controller))
+			fmt.Fprintf(&b, "         on %s:\n", term.OneLine(s.Controller))
 		}
 		for _, c := range s.Commands {
-			fmt.Fprintf(&b, "         %s\n", ui.OneLine(c))
+			fmt.Fprintf(&b, "         %s\n", term.OneLine(c))
 		}
 		if s.Wait != "" {
-			fmt.Fprintf(&b, "         wait %s\n", ui.OneLine(s.Wait))
+			fmt.Fprintf(&b, "         wait %s\n", term.OneLine(s.Wait))
 		}
 	}
 	for i, e := range p.Effects() {
 		if i == 0 {
 			fmt.Fprint(&b, "\nFinalizing the upgrade:\n")
 		}
-		fmt.Fprintf(&b, "  - %s\n", ui.OneLine(e))
+		fmt.Fprintf(&b, "  - %s\n", term.OneLine(e))
 	}
 	return b.String()
 }
@@ -127,10 +127,10 @@ func systemFinalize(a *cli.App) *cobra.Command {
 			return err
 		}
 		if s.DryRun {
-			return s.Print(ui.View{Object: raw})
+			return s.Print(term.View{Object: raw})
 		}
 		if nothingFinalized(p.State, after.State) {
-			return s.Print(ui.View{Object: raw, Text: "nothing was changed: the schema of the running controllers is finalized already; " +
+			return s.Print(term.View{Object: raw, Text: "nothing was changed: the schema of the running controllers is finalized already; " +
 				"`csm system plan-upgrade` shows what remains\n"})
 		}
 		if s.Wait {
@@ -142,7 +142,7 @@ func systemFinalize(a *cli.App) *cobra.Command {
 		if after.State != upgrade.Ready {
 			text = "the upgrade is being finalized; `csm system plan-upgrade` shows how far it is\n"
 		}
-		return s.Print(ui.View{Object: raw, Text: text})
+		return s.Print(term.View{Object: raw, Text: text})
 	})
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm acme` command.
@@ -42,8 +42,8 @@ func registration(d api.ACMEDirectory) string {
 	return "needs a key"
 }
 
-func directoryView(s *cli.Session, d api.ACMEDirectory) ui.View {
-	var p ui.Pairs
+func directoryView(s *cli.Session, d api.ACMEDirectory) term.View {
+	var p term.Pairs
 	p.Add("url", "%s", s.Client.Servers[0].JoinPath(d.Path))
 	p.Add("ca", "%s", signer(d))
 	p.Add("template", "%s", d.Template)
@@ -59,7 +59,7 @@ func directoryView(s *cli.Session, d api.ACMEDirectory) ui.View {
 		p.Add("tls port", "%d", d.TLSPort)
 	}
 	p.Add("resolver", "%s", cli.Pick(d.Resolver, "that of each controller"))
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func get(a *cli.App) *cobra.Command {
@@ -71,7 +71,7 @@ func get(a *cli.App) *cobra.Command {
 
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List directories", Args: cobra.NoArgs, Example: "  csm acme list"}
-	columns := []ui.Column{{Name: "NAME"}, {Name: "CA"}, {Name: "TEMPLATE"}, {Name: "DOMAINS"}, {Name: "CHALLENGES"},
+	columns := []term.Column{{Name: "NAME"}, {Name: "CA"}, {Name: "TEMPLATE"}, {Name: "DOMAINS"}, {Name: "CHALLENGES"},
 		{Name: "REGISTRATION"}, {Name: "PATH", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListACMEDirectories(s.TenantName()), columns, func(d api.ACMEDirectory) []string {

@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func createKey(a *cli.App) *cobra.Command {
@@ -28,7 +28,7 @@ func createKey(a *cli.App) *cobra.Command {
 			return fault.New(fault.Invalid, "usage", "--app is empty, or --uses is 0").Do("give it a value, or leave it out")
 		}
 		r := op.CreateACMEKey(name, api.NewACMEKey{Application: *app, Uses: int(*uses), TTL: *ttl})
-		return cli.PrintSend(s, r, func(s *cli.Session, k api.ACMEKey) (v ui.View) {
+		return cli.PrintSend(s, r, func(s *cli.Session, k api.ACMEKey) (v term.View) {
 			v.Pairs.Add("key id", "%s", k.KeyID)
 			v.Pairs.Add("hmac key", "%s", k.HmacKey)
 			s.Say("the key expires %s; it is not shown again", s.At(k.ExpireTime))
@@ -39,7 +39,7 @@ func createKey(a *cli.App) *cobra.Command {
 
 func listKeys(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list DIRECTORY", Short: "List the keys that are not used up", Example: "  csm acme key list server"}
-	columns := []ui.Column{{Name: "ID"}, {Name: "APPLICATION"}, {Name: "USES LEFT", Right: true}, {Name: "EXPIRES"}, {Name: "CREATED BY"}}
+	columns := []term.Column{{Name: "ID"}, {Name: "APPLICATION"}, {Name: "USES LEFT", Right: true}, {Name: "EXPIRES"}, {Name: "CREATED BY"}}
 	return withDirectory(a, c, func(s *cli.Session, name string) error {
 		return cli.PrintList(s, op.ListACMEKeys(name), columns, func(k api.ACMEKey) []string {
 			return []string{k.KeyID, resource.Last(k.Application), strconv.Itoa(k.UsesLeft), s.Ago(k.ExpireTime),
@@ -58,7 +58,7 @@ func deleteKey(a *cli.App) *cobra.Command {
 
 func listAccounts(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list DIRECTORY", Short: "List the accounts of a directory", Example: "  csm acme account list server"}
-	columns := []ui.Column{{Name: "ID"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "APPLICATION"}, {Name: "CONTACT"},
+	columns := []term.Column{{Name: "ID"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "APPLICATION"}, {Name: "CONTACT"},
 		{Name: "LAST ORDER"}, {Name: "KEY", Wide: true}, {Name: "CLIENT", Wide: true}}
 	return withDirectory(a, c, func(s *cli.Session, name string) error {
 		return cli.PrintList(s, op.ListACMEAccounts(name), columns, func(account api.ACMEAccount) []string {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -20,23 +20,23 @@ import (
 
 // Authority is one logical CA.
 type Authority struct {
-	Name          string              `json:"name"`
-	UID           string              `json:"uid"`
-	ETag          string              `json:"etag"`
-	Revision      uint64              `json:"revision"`
-	CreateTime    time.Time           `json:"createTime"`
-	UpdateTime    time.Time           `json:"updateTime"`
-	Labels        map[string]string   `json:"labels,omitempty"`
-	State         string              `json:"state" enum:"active,retired,revoked"`
-	DisplayName   string              `json:"displayName,omitempty"`
-	Algorithm     string              `json:"algorithm"`
-	KeyProtection string              `json:"keyProtection" enum:"hsm,vault,any" doc:"hsm, vault: its keys never leave an HSM, or Vault"`
-	Signatures    string              `json:"signatures" enum:"hybrid,classical" doc:"hybrid: a post-quantum key signs beside the classical one"`
-	TrustDomain   string              `json:"trustDomain,omitempty" doc:"of all system identities; empty for a tenant's authority"`
-	NoKey         bool                `json:"noKey,omitempty" doc:"CSM holds none of its keys; it signs for CQL ports through its signer"`
-	Issuers       []Issuer            `json:"issuers" doc:"the root first"`
-	Warnings      []string            `json:"warnings,omitempty" doc:"only in the answer that creates it"`
-	UsedBy        []uses.AuthorityUse `json:"usedBy,omitempty" doc:"what depends on it; only in the answers of getAuthority and getSystemAuthority"`
+	Name          string                `json:"name"`
+	UID           string                `json:"uid"`
+	ETag          string                `json:"etag"`
+	Revision      uint64                `json:"revision"`
+	CreateTime    time.Time             `json:"createTime"`
+	UpdateTime    time.Time             `json:"updateTime"`
+	Labels        map[string]string     `json:"labels,omitempty"`
+	State         string                `json:"state" enum:"active,retired,revoked"`
+	DisplayName   string                `json:"displayName,omitempty"`
+	Algorithm     string                `json:"algorithm"`
+	KeyProtection string                `json:"keyProtection" enum:"hsm,vault,any" doc:"hsm, vault: its keys never leave an HSM, or Vault"`
+	Signatures    string                `json:"signatures" enum:"hybrid,classical" doc:"hybrid: a post-quantum key signs beside the classical one"`
+	TrustDomain   string                `json:"trustDomain,omitempty" doc:"of all system identities; empty for a tenant's authority"`
+	NoKey         bool                  `json:"noKey,omitempty" doc:"CSM holds none of its keys; it signs for CQL ports through its signer"`
+	Issuers       []Issuer              `json:"issuers" doc:"the root first"`
+	Warnings      []string              `json:"warnings,omitempty" doc:"only in the answer that creates it"`
+	UsedBy        []cadeps.AuthorityUse `json:"usedBy,omitempty" doc:"what depends on it; only in the answers of getAuthority and getSystemAuthority"`
 }
 
 // Issuer is one certificate that signs.

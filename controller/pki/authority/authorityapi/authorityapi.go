@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
@@ -29,7 +29,7 @@ type Deps struct {
 	Parent Parent
 	// Uses records what Parent signs.
 	Uses   *hsmlog.Recorder
-	UsedBy uses.Finder
+	UsedBy cadeps.Finder
 }
 
 type api struct {

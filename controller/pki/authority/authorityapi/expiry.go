@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Remaining lifetimes at which a CA needs attention. Replacing a tenant's root takes a planned rotation of each cluster, so it
@@ -23,7 +23,7 @@ const (
 )
 
 // endingUses holds the uses of the tenants' authorities in which a CA needs attention.
-type endingUses map[string][]uses.AuthorityUse
+type endingUses map[string][]cadeps.AuthorityUse
 
 func (u endingUses) unused(authority string) bool {
 	uses, ending := u[authority]
@@ -92,15 +92,15 @@ func expiryConditions(ends []revocation.End, uses endingUses, now time.Time) (ou
 	return out
 }
 
-func expiryMessage(e revocation.End, usedBy []uses.AuthorityUse, now time.Time) string {
+func expiryMessage(e revocation.End, usedBy []cadeps.AuthorityUse, now time.Time) string {
 	verb := "expires"
 	if now.After(e.NotAfter) {
 		verb = "expired"
 	}
 	text := fmt.Sprintf("the %s CA %s/%s %s %s, and no certificate outlives it",
-		e.Kind, resource.Last(e.Authority), resource.Last(e.Issuer), verb, cli.Ago(now, e.NotAfter))
+		e.Kind, resource.Last(e.Authority), resource.Last(e.Issuer), verb, term.Ago(now, e.NotAfter))
 	if len(usedBy) > 0 {
-		text += "; it is in use (" + uses.Count(usedBy) + ")"
+		text += "; it is in use (" + cadeps.Count(usedBy) + ")"
 	}
 	return text
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
+	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -172,7 +172,7 @@ func (d Deps) rekeyInVault(ctx context.Context, old *authority.Issuer, parent, a
 func (d Deps) renewDueInVault(ctx context.Context) error {
 	due, err := d.Authorities.DueInVault(ctx)
 	for _, i := range due {
-		if !duty.Covers(ctx, i.Name) {
+		if !tenantscope.Covers(ctx, i.Name) {
 			continue
 		}
 		if _, _, failed := d.renewInVault(ctx, i, i.VaultParent, "system", resource.Last(i.Name)+" expires soon"); failed != nil {

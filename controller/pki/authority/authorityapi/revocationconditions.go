@@ -6,9 +6,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Revocation lists and OCSP signers are renewed at half of their lifetime. With less than this left, signing has failed
@@ -50,7 +50,7 @@ func revocationConditions(ends []revocation.End, now time.Time) (out []health.Co
 			what, issuer).WorstIf(late(e.Lists, expiresSoon))
 		if now.Before(due.At) {
 			c.Message = fmt.Sprintf("the %s of %s could not be renewed by this controller and ends in %s", what, issuer,
-				cli.Span(due.At.Sub(now)))
+				term.Span(due.At.Sub(now)))
 		}
 		c = c.Fix("make the issuer's key reachable (`csm key hsm list`), then run {}", "csm ca crl "+issuer).Via(health.OpenAuthority)
 		if e.Refusal != nil {

@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command is the noun ca.
@@ -54,8 +54,8 @@ func sayWaitingRequests(s *cli.Session) {
 	}
 }
 
-func authoritiesView(s *cli.Session, items []api.Authority) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CA"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ALGORITHM"},
+func authoritiesView(s *cli.Session, items []api.Authority) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "CA"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ALGORITHM"},
 		{Name: "KEYS"}, {Name: "REGIONS"}, {Name: "ROOT EXPIRES", Style: cli.Expiry}, {Name: "ROOT SHA256", Wide: true},
 		{Name: "CREATED"}}}
 	for _, i := range items {
@@ -77,7 +77,7 @@ func authoritiesView(s *cli.Session, items []api.Authority) ui.View {
 		t.Add(resource.Last(i.Name), i.State, signing(i), i.KeyProtection, strings.Join(regions, ","),
 			s.Ago(root.NotAfter), root.SHA256, s.Ago(i.CreateTime))
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 // isShredded reports whether keys of the authority were destroyed, and none is left.
@@ -99,8 +99,8 @@ func signing(a api.Authority) string {
 	return a.Algorithm
 }
 
-func issuerTable(s *cli.Session, is []api.Issuer) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "ISSUER"}, {Name: "KIND"}, {Name: "REGION"},
+func issuerTable(s *cli.Session, is []api.Issuer) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "ISSUER"}, {Name: "KIND"}, {Name: "REGION"},
 		{Name: "STATE", Style: cli.StateStyle}, {Name: "SUBJECT"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "KEYS"}, {Name: "SHA256"},
 		{Name: "SHARDS", Wide: true, Right: true}, {Name: "URL ID", Wide: true}}}
 	for _, i := range is {
@@ -126,8 +126,8 @@ func caGet(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get CA", Short: "Show a CA with its issuers, and what uses it", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca get main\n  csm ca get system"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		return cli.PrintGet(s, op.GetAuthority(s.AuthorityName(args[0])), func(s *cli.Session, v api.Authority) ui.View {
-			return ui.View{Table: issuerTable(s, v.Issuers), Note: describeUses(v.UsedBy)}
+		return cli.PrintGet(s, op.GetAuthority(s.AuthorityName(args[0])), func(s *cli.Session, v api.Authority) term.View {
+			return term.View{Table: issuerTable(s, v.Issuers), Note: describeUses(v.UsedBy)}
 		})
 	})
 }
@@ -166,9 +166,9 @@ func caCreate(a *cli.App) *cobra.Command {
 		if !c.Flags().Changed("region") && body.Levels <= 1 {
 			body.Regions = onlyRegion(s)
 		}
-		return cli.PrintOutcome(s, op.CreateAuthority(s.TenantName(), body), func(s *cli.Session, v api.Authority) ui.View {
+		return cli.PrintOutcome(s, op.CreateAuthority(s.TenantName(), body), func(s *cli.Session, v api.Authority) term.View {
 			s.Warn(v.Warnings)
-			return ui.View{Table: issuerTable(s, v.Issuers), Note: "authority " + resource.Last(v.Name)}
+			return term.View{Table: issuerTable(s, v.Issuers), Note: "authority " + resource.Last(v.Name)}
 		})
 	})
 }
@@ -210,7 +210,7 @@ func printIssuer(s *cli.Session, v api.Issuer, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
-	return s.Print(ui.View{Object: raw, Table: issuerTable(s, []api.Issuer{v}), Note: succession(v, all.Issuers)})
+	return s.Print(term.View{Object: raw, Table: issuerTable(s, []api.Issuer{v}), Note: succession(v, all.Issuers)})
 }
 
 // succession describes which issuer a new one replaces, and how to undo that. It is empty for a region's first issuer.
@@ -259,7 +259,7 @@ func caChain(a *cli.App) *cobra.Command {
 }
 
 func printNamedPEM(s *cli.Session, name string, pem []byte) error {
-	return s.Print(ui.View{Object: map[string]string{"name": name, "pem": string(pem)}, Text: string(pem)})
+	return s.Print(term.View{Object: map[string]string{"name": name, "pem": string(pem)}, Text: string(pem)})
 }
 
 func caRetire(a *cli.App) *cobra.Command {
@@ -281,6 +281,6 @@ func caRetire(a *cli.App) *cobra.Command {
 		if s.Warn(v.Warnings); v.Name == "" { // only the plan was shown
 			return nil
 		}
-		return s.Print(ui.View{Object: raw, Table: issuerTable(s, []api.Issuer{v})})
+		return s.Print(term.View{Object: raw, Table: issuerTable(s, []api.Issuer{v})})
 	})
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func caCRL(a *cli.App) *cobra.Command {
@@ -46,7 +46,7 @@ func caCRL(a *cli.App) *cobra.Command {
 		if asPEM || deltas {
 			return printPEM(s, all, deltas)
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "LIST"}, {Name: "KIND"}, {Name: "ENTRIES", Right: true}, {Name: "ISSUED"},
+		t := &term.Table{Columns: []term.Column{{Name: "LIST"}, {Name: "KIND"}, {Name: "ENTRIES", Right: true}, {Name: "ISSUED"},
 			{Name: "EXPIRES"}, {Name: "NUMBER"},
 			{Name: "BASE", Wide: true}, {Name: "BYTES", Wide: true, Right: true}, {Name: "URLS", Wide: true}}}
 		for _, l := range all {
@@ -55,7 +55,7 @@ func caCRL(a *cli.App) *cobra.Command {
 				s.Ago(l.ThisUpdate), s.Ago(l.NextUpdate), l.Number,
 				l.BaseNumber, fmt.Sprint(l.Size), strings.Join(l.URLs, " "))
 		}
-		return s.Print(ui.View{Object: map[string]any{"items": raws}, Items: raws, Table: t})
+		return s.Print(term.View{Object: map[string]any{"items": raws}, Items: raws, Table: t})
 	})
 }
 
@@ -113,5 +113,5 @@ func printPEM(s *cli.Session, lists []api.CRL, deltas bool) error {
 			return err
 		}
 	}
-	return s.Print(ui.View{Object: map[string]string{"pem": text.String()}, Text: text.String()})
+	return s.Print(term.View{Object: map[string]string{"pem": text.String()}, Text: text.String()})
 }

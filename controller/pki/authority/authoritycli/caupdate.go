@@ -6,7 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func caUpdate(a *cli.App) *cobra.Command {
@@ -16,6 +16,6 @@ func caUpdate(a *cli.App) *cobra.Command {
 	_ = c.MarkFlagRequired("display-name")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		r := op.UpdateAuthority(s.AuthorityName(args[0]), api.AuthorityChange{DisplayName: displayName})
-		return cli.PrintSend(s, r, func(s *cli.Session, v api.Authority) ui.View { return authoritiesView(s, []api.Authority{v}) })
+		return cli.PrintSend(s, r, func(s *cli.Session, v api.Authority) term.View { return authoritiesView(s, []api.Authority{v}) })
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // certifyFlags say what the certificate of another CA may hold.
@@ -96,18 +96,18 @@ func caCrossSign(a *cli.App) *cobra.Command {
 	})
 }
 
-func certifiedView(s *cli.Session, v api.CertifiedCA) ui.View {
+func certifiedView(s *cli.Session, v api.CertifiedCA) term.View {
 	for _, w := range v.Warnings {
 		s.Say("WARNING: %s", w)
 	}
 	if !s.DryRun {
-		return ui.View{Text: v.Chain, Note: "recorded as " + v.Name}
+		return term.View{Text: v.Chain, Note: "recorded as " + v.Name}
 	}
 	length := "any"
 	if v.PathLength != nil {
 		length = fmt.Sprint(*v.PathLength)
 	}
-	var p ui.Pairs
+	var p term.Pairs
 	p.Add("Subject", "%s", v.Subject)
 	p.Add("Issuer", "%s", v.Issuer)
 	p.Add("Key", "%s", v.Algorithm)
@@ -119,5 +119,5 @@ func certifiedView(s *cli.Session, v api.CertifiedCA) ui.View {
 	p.Add("Usages", "%s", strings.Join(v.Usages, ", "))
 	p.Add("Policies", "%s", strings.Join(v.Policies, ", "))
 	p.Add("CRL", "%s", strings.Join(v.CRL, ", "))
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }

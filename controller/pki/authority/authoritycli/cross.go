@@ -8,21 +8,21 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // installCross keeps a cross-certificate that another CA signed for one of ours.
 func installCross(s *cli.Session, authority string, body api.AddCrossCertificateRequest) error {
 	r := op.AddCrossCertificate(authority, body)
-	return cli.PrintSend(s, r, func(s *cli.Session, v api.CrossCertificate) ui.View {
-		t := &ui.Table{Columns: []ui.Column{{Name: "CA"}, {Name: "SIGNED BY"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "SHA256"}}}
+	return cli.PrintSend(s, r, func(s *cli.Session, v api.CrossCertificate) term.View {
+		t := &term.Table{Columns: []term.Column{{Name: "CA"}, {Name: "SIGNED BY"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "SHA256"}}}
 		t.Add(v.Subject, v.Issuer, s.Ago(v.NotAfter), cli.Finger(v.SHA256))
 		if body.Serve {
-			return ui.View{Table: t, Note: "each node sends it from its next renewal on; to renew now, see `csm rollout plan -c CLUSTER`"}
+			return term.View{Table: t, Note: "each node sends it from its next renewal on; to renew now, see `csm rollout plan -c CLUSTER`"}
 		}
 
-		return ui.View{Table: t, Note: "`csm ca chain " + cli.Short(authority) + " --cross` prints what servers send"}
+		return term.View{Table: t, Note: "`csm ca chain " + cli.Short(authority) + " --cross` prints what servers send"}
 	})
 }
 
@@ -63,7 +63,7 @@ func caCrossRemove(a *cli.App) *cobra.Command {
 		if _, _, err := cli.Send(s, op.RemoveCrossCertificate(found[0].Name, api.Why{Reason: s.Reason})); err != nil || s.DryRun {
 			return err
 		}
-		return s.Print(ui.View{Object: map[string]string{"name": found[0].Name, "state": "deleted"},
+		return s.Print(term.View{Object: map[string]string{"name": found[0].Name, "state": "deleted"},
 			Text: "removed " + cli.Finger(found[0].SHA256) + "\n"})
 	})
 }

@@ -11,14 +11,14 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
+	xterm "golang.org/x/term"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/ceremony"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
@@ -48,7 +48,7 @@ func witness() *cobra.Command {
 			return fault.Wrap(err, fault.Invalid, "no-file", "the key cannot be written").
 				Do("check that the medium is mounted and can be written")
 		}
-		return ui.Of(cmd).Print(ui.View{Object: map[string]string{"line": line}, Text: line + "\n"})
+		return term.Of(cmd).Print(term.View{Object: map[string]string{"line": line}, Text: line + "\n"})
 	}
 	return c
 }
@@ -69,7 +69,7 @@ func plan() *cobra.Command {
 		Example: "  csm ca ceremony plan root.yaml\n  csm ca ceremony plan root.yaml --rehearsal"}
 	c.Flags().BoolVar(&rehearsal, "rehearsal", false, "plan a rehearsal: it has another hash, and makes nothing that can be used")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		g := ui.Of(cmd)
+		g := term.Of(cmd)
 		p, err := readPlan(args[0], rehearsal)
 		if err != nil {
 			return err
@@ -78,7 +78,7 @@ func plan() *cobra.Command {
 			return err
 		}
 		words := p.Words()
-		err = g.Print(ui.View{Object: map[string]any{"planHash": p.Hash(), "rehearsal": rehearsal, "words": words},
+		err = g.Print(term.View{Object: map[string]any{"planHash": p.Hash(), "rehearsal": rehearsal, "words": words},
 			Text: strings.Join(words, "\n") + "\n\nplan " + p.Hash() + "\n"})
 		if err != nil {
 			return err
@@ -107,7 +107,7 @@ func (m *meeting) flags(c *cobra.Command) {
 
 // session checks the hash of the plan before anything else is read.
 func (m *meeting) session(a *cli.App, cmd *cobra.Command, file string, checked bool) (*ceremony.Session, error) {
-	g := ui.Of(cmd)
+	g := term.Of(cmd)
 	p, err := readPlan(file, m.rehearsal)
 	if err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (m *meeting) session(a *cli.App, cmd *cobra.Command, file string, checked b
 			return nil, err
 		}
 	}
-	s := &ceremony.Session{Folder: m.folder, Plan: p, Operator: m.operator, Log: g.Err, Now: g.Now, Program: ui.Version}
+	s := &ceremony.Session{Folder: m.folder, Plan: p, Operator: m.operator, Log: g.Err, Now: g.Now, Program: term.Version}
 	for _, path := range m.witnesses {
 		text, err := cli.ReadFile(nil, path, 1<<16)
 		if err != nil {
@@ -146,13 +146,13 @@ func (m *meeting) session(a *cli.App, cmd *cobra.Command, file string, checked b
 	return s, err
 }
 
-func (m *meeting) readPIN(g *ui.Global) (pin []byte, err error) {
+func (m *meeting) readPIN(g *term.Global) (pin []byte, err error) {
 	switch f, ok := g.In.(*os.File); {
 	case m.pin != "":
 		pin, err = config.Reference(m.pin).Resolve()
-	case ok && ui.Terminal(f):
+	case ok && term.Terminal(f):
 		g.Say("PIN of the token (it is not shown):")
-		pin, err = term.ReadPassword(int(f.Fd()))
+		pin, err = xterm.ReadPassword(int(f.Fd()))
 	default:
 		if pin, err = cli.ReadFile(g.In, "-", 1<<10); err == nil {
 			pin, err = textfile.Decode("-", pin)
@@ -187,17 +187,17 @@ func run(a *cli.App) *cobra.Command {
 		if done.Before {
 			note = "the root was made before; nothing was changed"
 		}
-		return m.print(ui.Of(cmd), done, note)
+		return m.print(term.Of(cmd), done, note)
 	}
 	return c
 }
 
-func (m *meeting) print(g *ui.Global, done *ceremony.Done, note string) error {
+func (m *meeting) print(g *term.Global, done *ceremony.Done, note string) error {
 	var files []string
 	for _, f := range done.Files {
 		files = append(files, filepath.Join(m.folder, f))
 	}
-	return g.Print(ui.View{Object: map[string]any{"files": files}, Text: strings.Join(files, "\n") + "\n", Note: note})
+	return g.Print(term.View{Object: map[string]any{"files": files}, Text: strings.Join(files, "\n") + "\n", Note: note})
 }
 
 func sign(a *cli.App) *cobra.Command {
@@ -218,7 +218,7 @@ func sign(a *cli.App) *cobra.Command {
 	f.StringArrayVar(&lists, "crl", nil, "YAML file that asks for a revocation list")
 	c.MarkFlagsOneRequired("request", "cross", "crl")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		g := ui.Of(cmd)
+		g := term.Of(cmd)
 		s, err := m.session(a, cmd, args[0], !a.DryRun)
 		if err != nil {
 			return err
@@ -249,7 +249,7 @@ func sign(a *cli.App) *cobra.Command {
 	return c
 }
 
-func try(g *ui.Global, s *ceremony.Session, orders []ceremony.Order) error {
+func try(g *term.Global, s *ceremony.Session, orders []ceremony.Order) error {
 	trials, err := s.Try(orders)
 	if err != nil {
 		return err
@@ -258,7 +258,7 @@ func try(g *ui.Global, s *ceremony.Session, orders []ceremony.Order) error {
 	for _, t := range trials {
 		words = append(words, t.Words())
 	}
-	return g.Print(ui.View{Object: map[string]any{"planHash": s.Plan.Hash(), "words": words},
+	return g.Print(term.View{Object: map[string]any{"planHash": s.Plan.Hash(), "words": words},
 		Text: strings.Join(words, "\n") + "\n\nplan " + s.Plan.Hash() + "\n", Note: "nothing was signed"})
 }
 
@@ -289,7 +289,7 @@ func verify(a *cli.App) *cobra.Command {
 			b.WriteString("plan " + p + "\n")
 		}
 		b.WriteString("transcript " + r.Head + "\n")
-		return ui.Of(cmd).Print(ui.View{Object: r, Text: b.String(), Note: "everything is in order"})
+		return term.Of(cmd).Print(term.View{Object: r, Text: b.String(), Note: "everything is in order"})
 	}
 	return c
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
 )
 
@@ -26,14 +26,14 @@ type user struct {
 func (u user) run(code int, args ...string) (out, errs string) {
 	u.t.Helper()
 	root := cli.Root(Command)
-	g := ui.Of(root)
+	g := term.Of(root)
 	var o, e bytes.Buffer
 	g.In, g.Out, g.Err = strings.NewReader(u.typed), &o, &e
 	g.Now = func() time.Time { return time.Date(2026, 3, 14, 9, 0, 0, 0, time.UTC) }
 	for i := range args {
 		args[i] = strings.ReplaceAll(args[i], "./", u.dir+"/")
 	}
-	if got := ui.Run(context.Background(), root, append([]string{"ceremony"}, args...)); got != code {
+	if got := term.Run(context.Background(), root, append([]string{"ceremony"}, args...)); got != code {
 		u.t.Fatalf("%v: exit code %d, not %d: %s", args, got, code, e.String())
 	}
 	return o.String(), e.String()

@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/challenge"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
@@ -20,7 +20,7 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Env         feature.Env
-	UsedBy      uses.Finder
+	UsedBy      cadeps.Finder
 	Issuance    *issuance.Issuance
 	Authorities *authority.Authorities
 	Ledger      ledger.Ledger

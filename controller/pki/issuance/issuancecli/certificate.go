@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command is the noun certificate.
@@ -24,8 +24,8 @@ func Command(a *cli.App) *cobra.Command {
 		certificateSearch(a), certificateImport(a), verifycli.Command())
 }
 
-func certificateTable(s *cli.Session, cs ...api.Certificate) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "FOR"},
+func certificateTable(s *cli.Session, cs ...api.Certificate) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "FOR"},
 		{Name: "NAMES"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "ISSUED"},
 		{Name: "ISSUER"}, {Name: "TEMPLATE", Wide: true}, {Name: "ALGORITHM", Wide: true}, {Name: "SERIAL", Wide: true},
 		{Name: "BY", Wide: true}}}
@@ -94,8 +94,8 @@ func listCertificates(s *cli.Session, r op.Request[op.Page[api.Certificate]], li
 	if s.Streams() {
 		return cli.Stream(s, r, limit)
 	}
-	return cli.PrintItems(s, r, limit, func(s *cli.Session, items []api.Certificate) ui.View {
-		v := ui.View{Table: certificateTable(s, items...)}
+	return cli.PrintItems(s, r, limit, func(s *cli.Session, items []api.Certificate) term.View {
+		v := term.View{Table: certificateTable(s, items...)}
 		if limit > 0 && len(items) == limit {
 			v.Note = fmt.Sprintf("the first %d; --limit 0 shows all", limit)
 		}
@@ -110,8 +110,8 @@ func listFound(s *cli.Session, r op.Request[op.Page[api.FoundCertificate]], limi
 	return cli.PrintItems(s, r, limit, foundView)
 }
 
-func foundView(s *cli.Session, items []api.FoundCertificate) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "PATH"}, {Name: "FORMAT"}, {Name: "SUBJECT"},
+func foundView(s *cli.Session, items []api.FoundCertificate) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "NODE"}, {Name: "PATH"}, {Name: "FORMAT"}, {Name: "SUBJECT"},
 		{Name: "EXPIRES", Style: cli.Expiry}, {Name: "KEY"}, {Name: "BY CSM"}, {Name: "MODE"},
 		{Name: "ENTRY", Wide: true}, {Name: "ISSUER", Wide: true}, {Name: "ALGORITHM", Wide: true}, {Name: "SHA256", Wide: true}}}
 	for _, f := range items {
@@ -122,7 +122,7 @@ func foundView(s *cli.Session, items []api.FoundCertificate) ui.View {
 		t.Add(place, f.Path, f.Format, f.Subject, s.Ago(f.NotAfter), cli.YesNo(f.HasPrivateKey), cli.YesNo(f.Known != ""),
 			f.Mode, f.Entry, f.Issuer, f.Algorithm, f.SHA256)
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func certificateGet(a *cli.App) *cobra.Command {
@@ -138,8 +138,8 @@ func certificateGet(a *cli.App) *cobra.Command {
 	})
 }
 
-func certificateView(s *cli.Session, v api.Certificate) ui.View {
-	var p ui.Pairs
+func certificateView(s *cli.Session, v api.Certificate) term.View {
+	var p term.Pairs
 	p.Add("certificate", "%s", v.Name)
 	p.Add("state", "%s", v.State)
 	if v.Archived {
@@ -167,7 +167,7 @@ func certificateView(s *cli.Session, v api.Certificate) ui.View {
 	p.Add("valid until", "%s", s.At(v.NotAfter))
 	p.Add("renews", "%s", s.At(v.RenewTime))
 	p.Add("asked for by", "%s", resource.ActorName(v.Actor))
-	return ui.View{Pairs: p}
+	return term.View{Pairs: p}
 }
 
 func certificateSearch(a *cli.App) *cobra.Command {

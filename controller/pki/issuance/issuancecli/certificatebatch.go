@@ -12,11 +12,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // A controller takes 100 requests and 256 KiB in one call. batchBytes leaves room for the other fields.
@@ -186,7 +186,7 @@ func (b *batchIssue) fail(f batchFile, why *fault.Error) {
 // report prints the results. stopped is the error that ended the calls early, if any.
 func (b *batchIssue) report(requests int, stopped error) error {
 	if len(b.results) > 0 || stopped == nil {
-		v := ui.View{Object: map[string]any{"results": append([]json.RawMessage{}, b.results...)}, Items: append([]any{}, b.items...)}
+		v := term.View{Object: map[string]any{"results": append([]json.RawMessage{}, b.results...)}, Items: append([]any{}, b.items...)}
 		if !b.DryRun {
 			v.Table = certificateTable(b.Session, b.issued...)
 		} else {

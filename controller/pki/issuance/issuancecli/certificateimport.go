@@ -11,10 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // RequestFile reads the one request of a file. Nothing else of the file is used: it may hold the private key.
@@ -68,5 +68,7 @@ func importEntry(s *cli.Session, e offline.Entry) error {
 			cli.Pick(e.Node, "an application"), e.Reason)
 	}
 	r := op.ImportCertificate(resource.Tenant(e.Tenant), api.ImportCertificateRequest{Record: e.Record})
-	return cli.PrintSend(s, r, func(_ *cli.Session, v api.Certificate) ui.View { return ui.View{Text: "recorded: " + v.Name + "\n"} })
+	return cli.PrintSend(s, r, func(_ *cli.Session, v api.Certificate) term.View {
+		return term.View{Text: "recorded: " + v.Name + "\n"}
+	})
 }

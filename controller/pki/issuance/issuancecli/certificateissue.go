@@ -13,10 +13,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // DescribeChange tells in one line how a certificate differs from its request.
@@ -126,13 +126,13 @@ func issueCommand(a *cli.App, c *cobra.Command) *cobra.Command {
 // output prints or writes a new certificate, with its key if CSM made that.
 func (t *keyTaking) output(s *cli.Session, v api.IssuedCertificate, raw json.RawMessage, hasKey bool) error {
 	if s.DryRun {
-		return s.Print(ui.View{Object: raw, Text: v.Chain})
+		return s.Print(term.View{Object: raw, Text: v.Chain})
 	}
 	if hasKey {
 		return t.deliver(s, v, raw)
 	}
 	if t.file.Out == "" && t.file.Format == "" {
-		return s.Print(ui.View{Object: raw, Text: v.Chain})
+		return s.Print(term.View{Object: raw, Text: v.Chain})
 	}
 	certs, err := certificate.DecodePEM([]byte(v.Chain))
 	if err == nil {
@@ -154,7 +154,7 @@ func printIssued(s *cli.Session, raw json.RawMessage) error {
 	if err := cli.Decode(raw, &c); err != nil {
 		return err
 	}
-	return s.Print(ui.View{Object: raw, Table: certificateTable(s, c)})
+	return s.Print(term.View{Object: raw, Table: certificateTable(s, c)})
 }
 
 func sayRemarks(s *cli.Session, v api.IssuedCertificate) {

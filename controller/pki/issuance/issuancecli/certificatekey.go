@@ -6,11 +6,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // keyTaking says where a private key goes that the controllers made.
@@ -126,7 +126,7 @@ func certificateTakeKey(a *cli.App) *cobra.Command {
 func certificateKeys(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "keys", Short: "List private keys that CSM made and that wait to be taken",
 		Args: cobra.NoArgs, Example: "  csm certificate keys"}
-	columns := []ui.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle},
+	columns := []term.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle},
 		{Name: "ALGORITHM"}, {Name: "ASKED FOR BY"}, {Name: "CREATED"}, {Name: "EXPIRES"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListCertificateKeys(s.TenantName()), columns, func(k api.CertificateKey) []string {

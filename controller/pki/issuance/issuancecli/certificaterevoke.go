@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const ifUnknown = "if it is newer than a restored backup, give its file, or its serial number and --issuer"
@@ -85,5 +85,5 @@ func revokeOne(s *cli.Session, arg, why string) error {
 	if err != nil {
 		return err
 	}
-	return s.Print(ui.View{Object: raw, Table: certificateTable(s, r.Certificate), Note: r.Notice, Name: func(any) string { return name }})
+	return s.Print(term.View{Object: raw, Table: certificateTable(s, r.Certificate), Note: r.Notice, Name: func(any) string { return name }})
 }

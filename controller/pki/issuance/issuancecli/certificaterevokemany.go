@@ -9,10 +9,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func revokeKey(s *cli.Session, key, why string) error {
@@ -64,14 +64,14 @@ func revokeMany(s *cli.Session, what string, body api.RevokeManyBody) error {
 }
 
 func printRevoked(s *cli.Session, r api.RevokedMany) error {
-	var p ui.Pairs
+	var p term.Pairs
 	if s.DryRun {
 		p.Add("would revoke", "%s", countCertificates(r.Matching))
 	} else {
 		p.Add("revoked", "%s", countCertificates(r.Revoked))
 		p.Add("graver reason", "%d that were revoked before", r.Regraded)
 	}
-	return s.Print(ui.View{Object: map[string]any{"matching": r.Matching, "revoked": r.Revoked, "regraded": r.Regraded,
+	return s.Print(term.View{Object: map[string]any{"matching": r.Matching, "revoked": r.Revoked, "regraded": r.Regraded,
 		"notice": r.Notice}, Pairs: p, Note: r.Notice})
 }
 

@@ -8,10 +8,10 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/inspect"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func certificateShow(a *cli.App) *cobra.Command {
@@ -41,13 +41,13 @@ func certificateShow(a *cli.App) *cobra.Command {
 			return fault.New(fault.Refused, "certificate-withheld", "the content of this certificate was shredded or lost").
 				Do("`csm certificate get` shows what is known of it; it can still be revoked")
 		}
-		return s.Print(ui.View{Object: raw, Text: v.PEM})
+		return s.Print(term.View{Object: raw, Text: v.PEM})
 	}).RunE
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		if !namesFile(args[0]) {
 			return issued(cmd, args)
 		}
-		return explain(ui.Of(cmd), args[0], passwordFile)
+		return explain(term.Of(cmd), args[0], passwordFile)
 	}
 	return c
 }
@@ -68,7 +68,7 @@ func namesFile(arg string) bool {
 	return err == nil
 }
 
-func explain(g *ui.Global, path, passwordFile string) error {
+func explain(g *term.Global, path, passwordFile string) error {
 	data, err := cli.ReadFile(g.In, path, certificate.MaxPiecesFile)
 	if err != nil {
 		return err
@@ -89,6 +89,6 @@ func explain(g *ui.Global, path, passwordFile string) error {
 	for _, i := range items {
 		text, list = append(text, i.Text()), append(list, i)
 	}
-	return g.Print(ui.View{Object: map[string]any{"items": items}, Items: list, Text: strings.Join(text, "\n"),
+	return g.Print(term.View{Object: map[string]any{"items": items}, Items: list, Text: strings.Join(text, "\n"),
 		Name: func(i any) string { return i.(*inspect.Item).SHA256 }})
 }

@@ -11,18 +11,18 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuancecli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // show runs the command without a controller and without a context.
 func show(t *testing.T, in string, args ...string) (code int, out, errs string) {
 	t.Helper()
 	root := cli.Root(issuancecli.Command)
-	g := ui.Of(root)
+	g := term.Of(root)
 	var o, e bytes.Buffer
 	g.In, g.Out, g.Err = strings.NewReader(in), &o, &e
 	g.Env = func(string) string { return "" }
-	code = ui.Run(context.Background(), root, append([]string{"certificate", "inspect"}, args...))
+	code = term.Run(context.Background(), root, append([]string{"certificate", "inspect"}, args...))
 	return code, o.String(), e.String()
 }
 

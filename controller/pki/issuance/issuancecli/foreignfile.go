@@ -13,10 +13,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // foreignFile is a file with certificates of other CAs.
@@ -151,7 +151,7 @@ func importForeign(s *cli.Session, source string, all []api.ImportedCertificate)
 	if len(all) == 0 {
 		text = fmt.Sprintf("removed what was imported as %s\n", source)
 	}
-	if err := s.Print(ui.View{Object: total, Text: text}); err != nil || total.LeftOut == 0 {
+	if err := s.Print(term.View{Object: total, Text: text}); err != nil || total.LeftOut == 0 {
 		return err
 	}
 	return fault.New(fault.Partial, "left-out", "%d certificates are too large or unreadable, and are left out", total.LeftOut).

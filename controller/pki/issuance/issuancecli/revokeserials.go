@@ -9,9 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // serialsPerRequest is the bound of api.RevokeSerialsBody.
@@ -111,7 +111,7 @@ func revokeSerials(s *cli.Session, all []api.SerialRevocation, skipped []string)
 		}
 		done += len(some)
 	}
-	var p ui.Pairs
+	var p term.Pairs
 	if s.DryRun {
 		notice = ""
 		p.Add("would revoke", "%s", countCertificates(done))
@@ -128,7 +128,7 @@ func revokeSerials(s *cli.Session, all []api.SerialRevocation, skipped []string)
 		p.Add("skipped", "%s", problem)
 	}
 	counts := map[string]any{"revoked": done, "unchanged": unchanged, "unknown": unknown, "skipped": skipped}
-	err := s.Print(ui.View{Object: counts, Pairs: p, Note: notice})
+	err := s.Print(term.View{Object: counts, Pairs: p, Note: notice})
 	if err != nil || len(skipped) == 0 || s.DryRun {
 		return err
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/pki/validation"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // verdict is what -o json prints.
@@ -60,16 +60,16 @@ func document(r *validation.Result) verdict {
 
 // show prints the result: the whole of it for programs, else one line for a valid certificate, with explain below path
 // and checks. What is wrong with another one is the error of the command.
-func show(g *ui.Global, r *validation.Result, explain bool) error {
+func show(g *term.Global, r *validation.Result, explain bool) error {
 	if f := g.Format(); explain && (f == "table" || f == "wide") {
-		for _, t := range []*ui.Table{pathTable(r), checkTable(r)} {
-			if err := g.Print(ui.View{Table: t}); err != nil {
+		for _, t := range []*term.Table{pathTable(r), checkTable(r)} {
+			if err := g.Print(term.View{Table: t}); err != nil {
 				return err
 			}
 			fmt.Fprintln(g.Out)
 		}
 	}
-	v := ui.View{Object: document(r), Name: func(any) string { return r.Path[0].Fingerprint() }}
+	v := term.View{Object: document(r), Name: func(any) string { return r.Path[0].Fingerprint() }}
 	if r.Valid {
 		v.Text = line(r)
 	}
@@ -94,8 +94,8 @@ func line(r *validation.Result) string {
 	return "valid: " + strings.Join(names, " → ") + note + "\n"
 }
 
-func pathTable(r *validation.Result) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NO"}, {Name: "CERTIFICATE"}, {Name: "EXPIRES"}, {Name: "SERIAL", Wide: true},
+func pathTable(r *validation.Result) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "NO"}, {Name: "CERTIFICATE"}, {Name: "EXPIRES"}, {Name: "SERIAL", Wide: true},
 		{Name: "SHA256", Wide: true}}}
 	for i, c := range r.Path {
 		t.Add(strconv.Itoa(i), c.String(), c.NotAfter.UTC().Format(time.DateOnly), c.Serial(), c.Fingerprint())
@@ -104,8 +104,8 @@ func pathTable(r *validation.Result) *ui.Table {
 }
 
 // checkTable lists the checks in the order in which they were done.
-func checkTable(r *validation.Result) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NO"}, {Name: "CHECK"}, {Name: "RESULT", Style: outcomeStyle}, {Name: "RULE"},
+func checkTable(r *validation.Result) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "NO"}, {Name: "CHECK"}, {Name: "RESULT", Style: outcomeStyle}, {Name: "RULE"},
 		{Name: "DETAIL"}}}
 	for _, c := range r.Checks {
 		t.Add(strconv.Itoa(c.Certificate), c.Name, string(c.Outcome), c.Section, c.Message)
@@ -113,8 +113,8 @@ func checkTable(r *validation.Result) *ui.Table {
 	return t
 }
 
-func outcomeStyle(cell string) ui.Style {
-	return [...]ui.Style{ui.Plain, ui.Good, ui.Bad, ui.Warn, ui.Dim}[1+
+func outcomeStyle(cell string) term.Style {
+	return [...]term.Style{term.Plain, term.Good, term.Bad, term.Warn, term.Dim}[1+
 		slices.Index([]string{string(validation.Passed), string(validation.Failed),
 			string(validation.Warning), string(validation.Skipped)}, cell)]
 }

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/validation"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // order is what the flags say.
@@ -73,7 +73,7 @@ var choices = map[string][]string{
 }
 
 func run(cmd *cobra.Command, file string, o order) error {
-	g := ui.Of(cmd)
+	g := term.Of(cmd)
 	q, err := o.query(g.Now())
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func run(cmd *cobra.Command, file string, o order) error {
 	}
 	refusal := refuse(r)
 	if g.Machine() {
-		return ui.Exit(fault.ExitCode(refusal)) // the result says why
+		return term.Exit(fault.ExitCode(refusal)) // the result says why
 	}
 	return refusal
 }

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/verifycli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // shell is a folder with the certificates of a small company, made by the tools that people use.
@@ -100,13 +100,13 @@ func (s shell) run(program string, args ...string) {
 func (s shell) verify(code int, words string, args ...string) string {
 	s.t.Helper()
 	s.t.Chdir(s.dir)
-	root := ui.Root("csm", "", "", "")
+	root := term.Root("csm", "", "", "")
 	root.AddCommand(verifycli.Command())
-	g := ui.Of(root)
+	g := term.Of(root)
 	var out, errs bytes.Buffer
 	g.In, g.Out, g.Err = strings.NewReader(s.read("chain.pem")), &out, &errs
 	g.Env = func(string) string { return "" }
-	if got := ui.Run(context.Background(), root, append([]string{"verify"}, args...)); got != code {
+	if got := term.Run(context.Background(), root, append([]string{"verify"}, args...)); got != code {
 		s.t.Errorf("%v: exit %d, want %d\n%s%s", args, got, code, &out, &errs)
 	} else if !strings.Contains(out.String()+errs.String(), words) {
 		s.t.Errorf("%v: %q is not in\n%s%s", args, words, &out, &errs)

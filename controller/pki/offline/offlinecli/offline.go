@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns `csm certificate issue-offline`.
@@ -30,7 +30,7 @@ const program = "csm-controller"
 
 // start lets csm-controller do it, with names that need no context of csm.
 func start(a *cli.App, o Order, cmd *cobra.Command) error {
-	g := ui.Of(cmd)
+	g := term.Of(cmd)
 	target, err := a.Resolve(g.Env) // for tenant and cluster alone: no controller is asked
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func start(a *cli.App, o Order, cmd *cobra.Command) error {
 	var exit *exec.ExitError
 	switch err := c.Run(); {
 	case errors.As(err, &exit):
-		return ui.Exit(exit.ExitCode()) // csm-controller has said why
+		return term.Exit(exit.ExitCode()) // csm-controller has said why
 	case err != nil:
 		return fault.Wrap(err, fault.Unavailable, "no-csm-controller", "%s cannot be started", path).Do("check the file and its mode")
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func (k kind) diff(a *cli.App) *cobra.Command {
@@ -46,7 +46,7 @@ func (k kind) diff(a *cli.App) *cobra.Command {
 		}
 		oldName := fmt.Sprintf("%s version %d", args[0], older.Version)
 		text := udiff.Unified(oldName, newName, asRead(older.Text), asRead(newer.Text))
-		if err := s.Print(ui.View{Object: map[string]string{"from": oldName, "to": newName, "diff": text}, Text: text}); err != nil ||
+		if err := s.Print(term.View{Object: map[string]string{"from": oldName, "to": newName, "diff": text}, Text: text}); err != nil ||
 			text == "" {
 			return err
 		}

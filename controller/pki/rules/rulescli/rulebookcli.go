@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // kind is one of the two nouns, with its operations.
@@ -67,7 +67,7 @@ func (k kind) named(a *cli.App) cobra.CompletionFunc { return cli.Complete(a, cl
 func (k kind) list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the " + k.collection + " with their newest version", Args: cobra.NoArgs,
 		Example: "  csm certificate " + k.noun + " list"}
-	columns := []ui.Column{{Name: strings.ToUpper(k.noun)}, {Name: "VERSION", Right: true}, {Name: "SET"},
+	columns := []term.Column{{Name: strings.ToUpper(k.noun)}, {Name: "VERSION", Right: true}, {Name: "SET"},
 		{Name: "BY"}, {Name: "REASON", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, k.listAll(s.TenantName()), columns, func(r api.RuleVersion) []string {
@@ -83,9 +83,9 @@ func (k kind) get(a *cli.App) *cobra.Command {
 		Example: fmt.Sprintf("  csm certificate %[1]s get %[2]s > %[2]s.yaml\n  csm certificate %[1]s get %[2]s --version 3", k.noun, k.sample)}
 	c.Flags().Uint32Var(&version, "version", 0, "a version (default the newest)")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		return cli.PrintGet(s, k.getVersion(k.versionName(s, args[0], version)), func(s *cli.Session, v api.RuleVersion) ui.View {
+		return cli.PrintGet(s, k.getVersion(k.versionName(s, args[0], version)), func(s *cli.Session, v api.RuleVersion) term.View {
 			k.warn(s, v)
-			return ui.View{Text: v.Text}
+			return term.View{Text: v.Text}
 		})
 	})
 }
@@ -126,7 +126,7 @@ func (k kind) set(a *cli.App) *cobra.Command {
 		} else if v.Version == now.Version {
 			note = fmt.Sprintf("%s %s is unchanged, version %d", k.noun, args[0], v.Version)
 		}
-		return s.Print(ui.View{Object: raw, Note: note})
+		return s.Print(term.View{Object: raw, Note: note})
 	})
 }
 
@@ -160,7 +160,7 @@ func (k kind) test(a *cli.App) *cobra.Command {
 		if v.Partial {
 			note += "; older certificates were not tried"
 		}
-		if err := s.Print(ui.View{Object: raw, Table: decisionTable(v), Note: note}); err != nil {
+		if err := s.Print(term.View{Object: raw, Table: decisionTable(v), Note: note}); err != nil {
 			return err
 		}
 
@@ -171,8 +171,8 @@ func (k kind) test(a *cli.App) *cobra.Command {
 	})
 }
 
-func decisionTable(v api.Tested) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "FOR"}, {Name: "TEMPLATE"}, {Name: "DECISION"},
+func decisionTable(v api.Tested) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "CERTIFICATE"}, {Name: "FOR"}, {Name: "TEMPLATE"}, {Name: "DECISION"},
 		{Name: "RULE"}, {Name: "MESSAGE"}}}
 	for _, d := range v.Items {
 		who, decision, rule := cli.Short(d.Node), "allowed", ""

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // widest is the maximum width of the display, in columns.
@@ -14,7 +14,7 @@ const widest = 120
 
 // Lines renders a view for a terminal and leaves one row for the cursor. A width of 0 means widest, and a height of 0
 // means no limit.
-func Lines(v View, now time.Time, width, height int) []ui.Line {
+func Lines(v View, now time.Time, width, height int) []term.Line {
 	if width <= 0 || width > widest {
 		width = widest
 	}
@@ -44,21 +44,21 @@ func Lines(v View, now time.Time, width, height int) []ui.Line {
 	return slices.Concat(head, nodes, waits, foot)
 }
 
-func heading(v View, now time.Time, width int) []ui.Line {
-	title := ui.Line{{Text: v.Title, Style: ui.Strong}}
+func heading(v View, now time.Time, width int) []term.Line {
+	title := term.Line{{Text: v.Title, Style: term.Strong}}
 	if v.About != "" {
-		title = append(title, ui.Piece{Text: "  " + v.About})
+		title = append(title, term.Piece{Text: "  " + v.About})
 	}
-	state := ui.Line{{Text: strings.TrimSpace(v.State + " " + span(now, v.Since)), Style: stateStyle(v.State)}}
+	state := term.Line{{Text: strings.TrimSpace(v.State + " " + span(now, v.Since)), Style: stateStyle(v.State)}}
 	if v.Note != "" {
-		state = append(state, ui.Piece{Text: ": " + v.Note})
+		state = append(state, term.Piece{Text: ": " + v.Note})
 	}
-	out := []ui.Line{title, state}
+	out := []term.Line{title, state}
 	if !v.Lost.IsZero() {
-		out[1] = ui.Text(ui.Bad, "no controller answers for %s: this is how it stood then; what was begun goes on", span(now, v.Lost))
+		out[1] = term.Text(term.Bad, "no controller answers for %s: this is how it stood then; what was begun goes on", span(now, v.Lost))
 	}
 	if v.Notice != "" {
-		out = append(out, ui.Text(ui.Warn, "%s", v.Notice))
+		out = append(out, term.Text(term.Warn, "%s", v.Notice))
 	}
 	if len(v.Steps) > 0 {
 		out = append(out, steps(v.Steps))
@@ -69,80 +69,80 @@ func heading(v View, now time.Time, width int) []ui.Line {
 	return out
 }
 
-func stateStyle(state string) ui.Style {
+func stateStyle(state string) term.Style {
 	switch state {
 	case "done", "rolled-back":
-		return ui.Good
+		return term.Good
 	case "halted", "aborted":
-		return ui.Bad
+		return term.Bad
 	case "paused", "aborting", "waiting", "rolling-back":
-		return ui.Warn
+		return term.Warn
 	}
-	return ui.Plain
+	return term.Plain
 }
 
-func steps(all []Step) (l ui.Line) {
+func steps(all []Step) (l term.Line) {
 	for i, s := range all {
 		if i > 0 {
-			l = append(l, ui.Piece{Text: "  "})
+			l = append(l, term.Piece{Text: "  "})
 		}
 		switch s.At {
 		case Over:
-			l = append(l, ui.Piece{Text: "✓ " + s.Name, Style: ui.Good})
+			l = append(l, term.Piece{Text: "✓ " + s.Name, Style: term.Good})
 		case Now:
-			l = append(l, ui.Piece{Text: "→ " + s.Name + " now", Style: ui.Strong})
+			l = append(l, term.Piece{Text: "→ " + s.Name + " now", Style: term.Strong})
 		default:
-			l = append(l, ui.Piece{Text: "· " + s.Name, Style: ui.Dim})
+			l = append(l, term.Piece{Text: "· " + s.Name, Style: term.Dim})
 		}
 	}
 	return l
 }
 
 // progress returns the progress bar, the counts and the estimated end.
-func progress(v View, now time.Time, width int) ui.Line {
+func progress(v View, now time.Time, width int) term.Line {
 	n := counts(v.Nodes)
 	done, all := n["proved"], len(v.Nodes)-n["gone"]
-	l := ui.Line{}
+	l := term.Line{}
 	if width >= 60 && all > 0 {
 		const cells = 20
 		k := done * cells / all
-		l = append(l, ui.Piece{Text: "[" + strings.Repeat("#", k), Style: ui.Good},
-			ui.Piece{Text: strings.Repeat(".", cells-k) + "] ", Style: ui.Dim})
+		l = append(l, term.Piece{Text: "[" + strings.Repeat("#", k), Style: term.Good},
+			term.Piece{Text: strings.Repeat(".", cells-k) + "] ", Style: term.Dim})
 	}
-	l = append(l, ui.Piece{Text: fmt.Sprintf("%d of %d proved", done, all)})
+	l = append(l, term.Piece{Text: fmt.Sprintf("%d of %d proved", done, all)})
 	if v.Until.After(now) {
-		l = append(l, ui.Piece{Text: fmt.Sprintf(", %s in about %s (%s) if nothing holds it", v.What,
-			ui.Span(v.Until.Sub(now)), v.Until.UTC().Format("15:04 UTC"))})
+		l = append(l, term.Piece{Text: fmt.Sprintf(", %s in about %s (%s) if nothing holds it", v.What,
+			term.Span(v.Until.Sub(now)), v.Until.UTC().Format("15:04 UTC"))})
 	}
 	return l
 }
 
-func footing(v View, width int) (out []ui.Line) {
+func footing(v View, width int) (out []term.Line) {
 	if v.Next != "" {
-		out = append(out, labelled("next:  ", v.Next, ui.Plain, width)...)
+		out = append(out, labelled("next:  ", v.Next, term.Plain, width)...)
 	}
 	for _, h := range v.Hands {
-		out = append(out, labelled(fmt.Sprintf("%-7s", h.Does+":"), h.Command, ui.Plain, width)...)
+		out = append(out, labelled(fmt.Sprintf("%-7s", h.Does+":"), h.Command, term.Plain, width)...)
 	}
 	if v.Leave != "" {
-		out = append(out, labelled("leave: ", v.Leave, ui.Dim, width)...)
+		out = append(out, labelled("leave: ", v.Leave, term.Dim, width)...)
 	}
 	return out
 }
 
 // brief returns the minimal footer: what blocks the change, and how to stop it.
-func brief(v View, width int) (out []ui.Line) {
+func brief(v View, width int) (out []term.Line) {
 	if len(v.Waits) > 0 {
-		out = append(out, ui.Line{{Text: ui.Cut("waits: "+v.Waits[0].Text, width)}})
+		out = append(out, term.Line{{Text: term.Cut("waits: "+v.Waits[0].Text, width)}})
 	}
 	if len(v.Hands) > 0 {
-		out = append(out, ui.Line{{Text: v.Hands[0].Does + ": " + v.Hands[0].Command}})
+		out = append(out, term.Line{{Text: v.Hands[0].Does + ": " + v.Hands[0].Command}})
 	}
 	return out
 }
 
 // fewer shows the first wait of each gate and counts the others, in at most room lines.
-func fewer(v View, now time.Time, width, room int) (out []ui.Line) {
+func fewer(v View, now time.Time, width, room int) (out []term.Line) {
 	if room <= 0 {
 		return nil
 	}
@@ -170,7 +170,7 @@ func fewer(v View, now time.Time, width, room int) (out []ui.Line) {
 		out = append(out, lines...)
 	}
 	if left > 0 && len(out) < room {
-		out = append(out, labelled("waits: ", fmt.Sprintf("%s more: %s", plural(left, "gate"), v.More), ui.Dim, 0)...)
+		out = append(out, labelled("waits: ", fmt.Sprintf("%s more: %s", plural(left, "gate"), v.More), term.Dim, 0)...)
 	}
 	return out
 }

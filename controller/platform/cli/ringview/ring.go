@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // ring draws the nodes in at most room lines (0 means no limit). It shows each node if that fits, or else a summary for
 // each rack. If that does not fit either, it summarises each data centre and adds as many active racks as fit.
-func ring(nodes []Node, now time.Time, width, room int) []ui.Line {
+func ring(nodes []Node, now time.Time, width, room int) []term.Line {
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -40,32 +40,32 @@ func ring(nodes []Node, now time.Time, width, room int) []ui.Line {
 		if len(out) == room {
 			break
 		}
-		out = append(out, append(ui.Line{{Text: "  "}}, l...))
+		out = append(out, append(term.Line{{Text: "  "}}, l...))
 	}
 	return out
 }
 
 // label returns a rack's name, padded for the start of a row.
 func label(name string, wide int) string {
-	name = ui.Cut(name, wide)
-	return "  " + name + strings.Repeat(" ", wide-ui.Columns(name)) + "  "
+	name = term.Cut(name, wide)
+	return "  " + name + strings.Repeat(" ", wide-term.Columns(name)) + "  "
 }
 
 func labelWidth(names []string, width int) int {
 	most := 4
 	for _, n := range names {
-		most = max(most, ui.Columns(n))
+		most = max(most, term.Columns(n))
 	}
 	return min(most, 20, max(width/3, 4))
 }
 
 // cells draws each node's sign, name and phase, and for an active node the time in that phase.
-func cells(nodes []Node, now time.Time, width int) (out []ui.Line) {
+func cells(nodes []Node, now time.Time, width int) (out []term.Line) {
 	order, groups := byRack(nodes, Node.rack)
 	wide := labelWidth(order, width)
 	cell := 0
 	for _, n := range nodes {
-		cell = max(cell, ui.Columns(cellOf(n, now)))
+		cell = max(cell, term.Columns(cellOf(n, now)))
 	}
 	perLine := max((width-wide-4+2)/(cell+2), 1)
 	for _, rack := range order {
@@ -75,12 +75,12 @@ func cells(nodes []Node, now time.Time, width int) (out []ui.Line) {
 				if i == 0 {
 					name = rack
 				}
-				out = append(out, ui.Line{{Text: label(name, wide)}})
+				out = append(out, term.Line{{Text: label(name, wide)}})
 			}
 			text := cellOf(n, now)
-			pad := strings.Repeat(" ", cell-ui.Columns(text)+2)
+			pad := strings.Repeat(" ", cell-term.Columns(text)+2)
 			l := &out[len(out)-1]
-			*l = append(*l, ui.Piece{Text: text, Style: signOf(n.Phase).style}, ui.Piece{Text: pad})
+			*l = append(*l, term.Piece{Text: text, Style: signOf(n.Phase).style}, term.Piece{Text: pad})
 		}
 	}
 	return out
@@ -96,18 +96,18 @@ func cellOf(n Node, now time.Time) string {
 }
 
 // sums draws one line for each group: the number of nodes in each phase, and the names of the active ones.
-func sums(nodes []Node, key func(Node) string, now time.Time, width int) (out []ui.Line) {
+func sums(nodes []Node, key func(Node) string, now time.Time, width int) (out []term.Line) {
 	order, groups := byRack(nodes, key)
 	wide := labelWidth(order, width)
 	for _, k := range order {
-		l := ui.Line{{Text: label(k, wide)}}
+		l := term.Line{{Text: label(k, wide)}}
 		n := counts(groups[k])
 		for _, s := range inOrder(n) {
 			text := fmt.Sprintf("%s %d %s", s.mark, n[s.word], s.word)
 			if !s.rest {
 				text += named(groups[k], s.word, now, 3)
 			}
-			l = append(l, ui.Piece{Text: text, Style: s.style}, ui.Piece{Text: "  "})
+			l = append(l, term.Piece{Text: text, Style: s.style}, term.Piece{Text: "  "})
 		}
 		out = append(out, l)
 	}
@@ -123,7 +123,7 @@ func inOrder(n map[string]int) (out []sign) {
 	}
 	order := []string{}
 	for word := range n {
-		if signOf(word).style == ui.Plain {
+		if signOf(word).style == term.Plain {
 			order = append(order, word)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // View is the input for one display. Its strings may be untrusted.
@@ -83,24 +83,24 @@ type Hand struct{ Does, Command string }
 // sign describes how a phase is drawn. rest means that the node is idle in that phase.
 type sign struct {
 	word, mark string
-	style      ui.Style
+	style      term.Style
 	rest       bool
 }
 
 // signs lists the phases in display order.
 var signs = []sign{
-	{"failed", "✗", ui.Bad, false},
-	{"down", "↓", ui.Bad, false},
-	{"no-agent", "!", ui.Bad, false},
-	{"unproved", "?", ui.Warn, false},
-	{"moving", "→", ui.Warn, false},
-	{"told", "○", ui.Warn, false},
-	{"unsettled", "~", ui.Warn, false},
-	{"set-aside", "-", ui.Warn, false},
-	{"not-started", "~", ui.Warn, false},
-	{"proved", "✓", ui.Good, true},
-	{"pending", "·", ui.Dim, true},
-	{"gone", "-", ui.Dim, true},
+	{"failed", "✗", term.Bad, false},
+	{"down", "↓", term.Bad, false},
+	{"no-agent", "!", term.Bad, false},
+	{"unproved", "?", term.Warn, false},
+	{"moving", "→", term.Warn, false},
+	{"told", "○", term.Warn, false},
+	{"unsettled", "~", term.Warn, false},
+	{"set-aside", "-", term.Warn, false},
+	{"not-started", "~", term.Warn, false},
+	{"proved", "✓", term.Good, true},
+	{"pending", "·", term.Dim, true},
+	{"gone", "-", term.Dim, true},
 }
 
 func signOf(phase string) sign {
@@ -109,7 +109,7 @@ func signOf(phase string) sign {
 			return s
 		}
 	}
-	return sign{phase, "~", ui.Plain, false}
+	return sign{phase, "~", term.Plain, false}
 }
 
 // counts returns the number of nodes in each phase.
@@ -126,7 +126,7 @@ func span(now, since time.Time) string {
 	if since.IsZero() {
 		return ""
 	}
-	return ui.Span(max(now.Sub(since), 0))
+	return term.Span(max(now.Sub(since), 0))
 }
 
 // Sentence formats the wait for explain, status and the live display.
@@ -145,27 +145,27 @@ func (w Wait) Sentence(now time.Time) string {
 }
 
 // WaitLines formats the waits and their remedies, wrapped to width columns (0 means no wrapping).
-func WaitLines(waits []Wait, now time.Time, width int) (out []ui.Line) {
+func WaitLines(waits []Wait, now time.Time, width int) (out []term.Line) {
 	for _, w := range waits {
-		out = append(out, labelled("waits: ", w.Sentence(now), ui.Plain, width)...)
+		out = append(out, labelled("waits: ", w.Sentence(now), term.Plain, width)...)
 		if w.Remedy != "" {
-			out = append(out, labelled("  do:  ", w.Remedy, ui.Dim, width)...)
+			out = append(out, labelled("  do:  ", w.Remedy, term.Dim, width)...)
 		}
 	}
 	return out
 }
 
 // labelled wraps text and puts label before its first line.
-func labelled(label, text string, st ui.Style, width int) (out []ui.Line) {
+func labelled(label, text string, st term.Style, width int) (out []term.Line) {
 	lines := []string{text}
 	if width > 0 {
-		lines = ui.Wrap(text, width-len(label))
+		lines = term.Wrap(text, width-len(label))
 	}
 	for i, l := range lines {
 		if i > 0 {
 			label = strings.Repeat(" ", len(label))
 		}
-		out = append(out, ui.Line{{Text: label, Style: ui.Dim}, {Text: l, Style: st}})
+		out = append(out, term.Line{{Text: label, Style: term.Dim}, {Text: l, Style: st}})
 	}
 	return out
 }

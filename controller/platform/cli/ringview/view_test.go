@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
@@ -43,8 +43,8 @@ func golden(t *testing.T, name, got string) {
 // seen returns what a terminal of that size displays.
 func seen(v ringview.View, width, height int) string {
 	var out bytes.Buffer
-	s := ui.NewScreen(&out, func() (int, int) { return width, height }, false, func() time.Time { return now })
-	s.Show(func(w, h int) []ui.Line { return ringview.Lines(v, now, w, h) }, nil)
+	s := term.NewScreen(&out, func() (int, int) { return width, height }, false, func() time.Time { return now })
+	s.Show(func(w, h int) []term.Line { return ringview.Lines(v, now, w, h) }, nil)
 	return ours.ReplaceAllString(out.String(), "")
 }
 
@@ -138,7 +138,7 @@ func TestWhatIsLostAndWhatHasEndedIsSaid(t *testing.T) {
 func TestLinesForALogTellEachThingOnce(t *testing.T) {
 	var out bytes.Buffer
 	clock := now
-	s := ui.NewScreen(&out, func() (int, int) { return 0, 0 }, false, func() time.Time { return clock })
+	s := term.NewScreen(&out, func() (int, int) { return 0, 0 }, false, func() time.Time { return clock })
 	tell := func(v ringview.View) { s.Show(nil, func() []string { return ringview.Facts(v) }) }
 	v := small()
 	tell(v)
@@ -168,7 +168,7 @@ func TestNoTextFromOutsideMovesTheCursor(t *testing.T) {
 		}
 	}
 	var out bytes.Buffer
-	s := ui.NewScreen(&out, func() (int, int) { return 0, 0 }, false, func() time.Time { return now })
+	s := term.NewScreen(&out, func() (int, int) { return 0, 0 }, false, func() time.Time { return now })
 	s.Show(nil, func() []string { return ringview.Facts(v) })
 	if got := out.String(); strings.ContainsAny(got, "\x1b\x07\r\u009b\u202e\u2066\u200b") {
 		t.Errorf("%q", got)
@@ -187,7 +187,7 @@ func TestAPictureIsNeverLargerThanTheTerminalAndSaysHowToStop(t *testing.T) {
 			t.Fatalf("%d lines on %d rows", len(lines), height)
 		}
 		for _, l := range lines {
-			if ui.Columns(l) > width-1 {
+			if term.Columns(l) > width-1 {
 				t.Fatalf("%q is wider than %d columns", l, width)
 			}
 		}

@@ -6,7 +6,7 @@ package older
 import (
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
 // CutCode returns the code of a text in the form "code: sentence". Agents report the detail of a move in this form, and
@@ -41,4 +41,4 @@ func ParseBackupProblem(text string) BackupProblem {
 
 // KeepsDailyAuditFiles reports whether an agent's finding audit-retention describes the retention that CSM gives. Agents of 1.2.0 send
 // the field for that only if they can read cassandra.yaml.
-func KeepsDailyAuditFiles(message string) bool { return message == tlschange.DailyRetention }
+func KeepsDailyAuditFiles(message string) bool { return message == nodeconfig.DailyRetention }

@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // job is a job with its form for -o json.
@@ -60,7 +60,7 @@ func list(a *cli.App) *cobra.Command {
 		for _, j := range all {
 			raws = append(raws, j.raw)
 		}
-		return s.Print(ui.View{Object: map[string]any{"items": raws}, Items: raws, Table: table(s, all)})
+		return s.Print(term.View{Object: map[string]any{"items": raws}, Items: raws, Table: table(s, all)})
 	})
 }
 
@@ -84,8 +84,8 @@ func visible(s *cli.Session, filter string) ([]job, error) {
 	return all, nil
 }
 
-func table(s *cli.Session, all []job) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "JOB"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "PROGRESS"},
+func table(s *cli.Session, all []job) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "JOB"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "PROGRESS"},
 		{Name: "CREATED"}, {Name: "CONTROLLER"}, {Name: "TENANT"}, {Name: "TITLE"},
 		{Name: "ATTEMPTS", Wide: true, Right: true}, {Name: "ACTOR", Wide: true}, {Name: "ERROR", Wide: true}}}
 	for _, j := range all {
@@ -136,7 +136,7 @@ func get(a *cli.App) *cobra.Command {
 }
 
 func show(s *cli.Session, j job) error {
-	var p ui.Pairs
+	var p term.Pairs
 	add := func(key, value string) { p.Add(key, "%s", value) }
 	add("job", j.Name)
 	add("title", j.Title)
@@ -157,7 +157,7 @@ func show(s *cli.Session, j job) error {
 		add("error", j.Error.Message)
 		add("next", j.Error.Remedy)
 	}
-	return s.Print(ui.View{Object: j.raw, Pairs: p})
+	return s.Print(term.View{Object: j.raw, Pairs: p})
 }
 
 func watch(a *cli.App) *cobra.Command {

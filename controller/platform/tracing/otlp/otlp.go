@@ -28,8 +28,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
-	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const (
@@ -89,7 +89,7 @@ func Open(ctx context.Context, c Config, controller, region string, logger *slog
 		sdktrace.WithBatchTimeout(sendEvery)), &e.recorded}
 	e.tracer = tracing.New(
 		e.provider(attribute.String("service.name", "csm-controller"), attribute.String("service.instance.id", controller),
-			attribute.String("service.version", cli.Version), attribute.String("csm.region", region)).Tracer("csm"),
+			attribute.String("service.version", term.Version), attribute.String("csm.region", region)).Tracer("csm"),
 		e.provider(attribute.String("service.name", "csm-agent")).Tracer("csm"))
 	return e, nil
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"
@@ -165,7 +165,7 @@ func (r *Era) Begin(ctx context.Context, next []*clusterv1.Member, cause string,
 			return nil, fmt.Errorf("record the conversion: %w", err)
 		}
 	}
-	if err := move.RaiseTargets(ctx, r.log, actor, cause); err != nil {
+	if err := storeupdate.RaiseTargets(ctx, r.log, actor, cause); err != nil {
 		return nil, err
 	}
 	if err := backup.Settle(ctx, r.Store, r.log, from, actor); err != nil {

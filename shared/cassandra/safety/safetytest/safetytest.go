@@ -9,9 +9,9 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // Weakness makes a sound node fail one rule.
@@ -43,7 +43,7 @@ var Weaknesses = []Weakness{
 
 	{Rule: "node-authentication", Level: safety.NotSafe, Verdict: "is not safe: anyone who can reach it can read and change all its data",
 		Report:   func(i *agentv1.InstanceFacts) { i.Observation.AnonymousSession = new(true) },
-		Settings: map[string]string{"authenticator": tlschange.NoLogins}},
+		Settings: map[string]string{"authenticator": nodeconfig.NoLogins}},
 
 	{Rule: "node-client-encrypted", Level: safety.AtRisk, Verdict: "is at risk: a node accepts plaintext CQL",
 		Report:   func(i *agentv1.InstanceFacts) { changeCQL(i, func(r *probe.Result) { r.Encryption = probe.Optional }) },
@@ -57,8 +57,8 @@ var Weaknesses = []Weakness{
 		Report: func(i *agentv1.InstanceFacts) { i.Jmx.Remote = true }},
 
 	{Rule: "node-authorization", Level: safety.AtRisk, Verdict: "is at risk: a node lets every role do everything",
-		Report:   func(i *agentv1.InstanceFacts) { i.Observation.Settings.Authorizer = tlschange.NoPermissions },
-		Settings: map[string]string{"authorizer": tlschange.NoPermissions}},
+		Report:   func(i *agentv1.InstanceFacts) { i.Observation.Settings.Authorizer = nodeconfig.NoPermissions },
+		Settings: map[string]string{"authorizer": nodeconfig.NoPermissions}},
 
 	{Rule: "node-internode-nodes-only", Level: safety.AtRisk,
 		Verdict: "is at risk: an application's certificate opens the internode port, which gives all data without a login",
@@ -103,10 +103,10 @@ func MakeSound(i *agentv1.InstanceFacts, now time.Time) *agentv1.InstanceFacts {
 	i.Running, i.Jmx = true, &agentv1.JMXFacts{Seen: true, Port: 7199}
 	i.Observation = &agentv1.Observation{Time: timestamppb.New(now), AnonymousSession: new(false),
 		Ports: []*agentv1.ObservedPort{port("10.0.0.1:9042", probe.CQL, ""), port("10.0.0.1:7000", probe.Internode, "required")},
-		Settings: &agentv1.SecuritySettings{Authenticator: tlschange.Passwords, Authorizer: tlschange.Permissions,
+		Settings: &agentv1.SecuritySettings{Authenticator: nodeconfig.Passwords, Authorizer: nodeconfig.Permissions,
 			InternodeEncryption: "all", InternodeClientAuth: true, ClientEnabled: true, ClientAuth: "false"}}
 
-	refused := &agentv1.ProtectionProof{Name: tlschange.NoDefaultPassword, Time: timestamppb.New(now),
+	refused := &agentv1.ProtectionProof{Name: nodeconfig.NoDefaultPassword, Time: timestamppb.New(now),
 		Result: agentv1.ProtectionResult_PROTECTION_RESULT_KEPT}
 	i.Migration = &agentv1.MigrationFacts{Proofs: &agentv1.ProtectionProofs{Proofs: []*agentv1.ProtectionProof{refused}}}
 	i.Migration.Doors = &agentv1.DoorFacts{Listeners: &agentv1.ListenerFacts{}}

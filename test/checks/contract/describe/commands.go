@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	csm "github.com/cassandra-security-manager/csm/controller/cmd/csm/commands"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/test/checks/contract"
 )
 
@@ -144,13 +144,13 @@ func exitCodes() []contract.Block {
 			contract.Member{Name: "csm " + strings.Join(args, " "), Facts: contract.Facts{}.Add("exit", strconv.Itoa(call(args)))})
 	}
 	calls.Members = append(calls.Members,
-		contract.Member{Name: "interrupted", Facts: contract.Facts{}.Add("exit", strconv.Itoa(ui.ExitInterrupted))})
+		contract.Member{Name: "interrupted", Facts: contract.Facts{}.Add("exit", strconv.Itoa(term.ExitInterrupted))})
 	return []contract.Block{classes, calls}
 }
 
 func call(args []string) int {
 	root := csm.Root()
-	g := ui.Of(root)
+	g := term.Of(root)
 	g.In, g.Out, g.Err = strings.NewReader(""), io.Discard, io.Discard
-	return ui.Run(context.Background(), root, args)
+	return term.Run(context.Background(), root, args)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/podconfig"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -82,7 +82,7 @@ func TestTheUsersListsAndValuesStay(t *testing.T) {
 		m.initContainers:                       {"tune", configContainer, agentContainer},
 		m.volumes:                              {"scratch", "csm-agent-config", "csm-agent-token"},
 		"spec.podTemplateSpec.spec.containers": {"exporter"},
-		m.jvmOptions:                           {"-Dmine=1", podconfig.JVMOptions[tlschange.JMXClosed], podconfig.JVMOptions[tlschange.PostQuantum]},
+		m.jvmOptions:                           {"-Dmine=1", podconfig.JVMOptions[nodeconfig.JMXClosed], podconfig.JVMOptions[nodeconfig.PostQuantum]},
 	} {
 		if got := valuesOf(itemsAt(m.resource, path), "name"); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", path, got, want)
@@ -92,7 +92,7 @@ func TestTheUsersListsAndValuesStay(t *testing.T) {
 	for path, want := range map[string]string{
 		m.serviceAccount: "mine",
 		m.managementAPI + ".manual.serverSecretName":                       ManagementSecret,
-		m.cassandraYAML + ".authorizer":                                    tlschange.Permissions,
+		m.cassandraYAML + ".authorizer":                                    nodeconfig.Permissions,
 		m.cassandraYAML + ".server_encryption_options.keystore":            storeFolder + "/csm-peers.node-keystore.p12",
 		m.cassandraYAML + ".client_encryption_options.keystore":            storeFolder + "/node-keystore.p12",
 		m.cassandraYAML + ".client_encryption_options.protocol":            "TLS",
@@ -140,7 +140,7 @@ func TestWindowsLineEndsChangeNothing(t *testing.T) {
 
 func TestARestoredAuditLogTakesEveryQueryOnlyIfTheManifestSaysSo(t *testing.T) {
 	const start = "{kind: CassandraDatacenter, metadata: {name: dc1}, spec: {config: {cassandra-yaml: {"
-	turnOn := []tlschange.KeyChange{{Section: tlschange.AuditSection, Key: "enabled", To: "true"}}
+	turnOn := []nodeconfig.KeyChange{{Section: nodeconfig.AuditSection, Key: "enabled", To: "true"}}
 
 	for own, want := range map[string]string{"": "AUTH,DCL,DDL", "audit_logging_options: {enabled: false}": ""} {
 		m := must(Read([]byte(start + own + "}}}}")))
@@ -263,7 +263,7 @@ spec:
 }
 
 func TestTheOperatorsLineForTheHybridGroupIsTheAgents(t *testing.T) {
-	got, want := podconfig.ScriptLine(podconfig.JVMOptions[tlschange.PostQuantum]), tlschange.EnvLines[tlschange.PostQuantum]
+	got, want := podconfig.ScriptLine(podconfig.JVMOptions[nodeconfig.PostQuantum]), nodeconfig.EnvLines[nodeconfig.PostQuantum]
 	if got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

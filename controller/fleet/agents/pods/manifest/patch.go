@@ -8,9 +8,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/podconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 const (
@@ -30,7 +30,7 @@ type Patch struct{ root *yaml.Node }
 func (p Patch) YAML() ([]byte, error) { return encode(p.root) }
 
 // Settings returns the patch that makes these changes. Of two changes of one key, the later holds.
-func (m *Manifest) Settings(changes []tlschange.KeyChange) (Patch, error) {
+func (m *Manifest) Settings(changes []nodeconfig.KeyChange) (Patch, error) {
 	p := Patch{mapping()}
 	options := itemsAt(m.resource, m.jvmOptions)
 
@@ -38,7 +38,7 @@ func (m *Manifest) Settings(changes []tlschange.KeyChange) (Patch, error) {
 		path, value := m.cassandraYAML+"."+c.Path(), text(m.storePassword())
 
 		switch {
-		case c.Section == tlschange.EnvFile:
+		case c.Section == nodeconfig.EnvFile:
 			options = withOption(options, podconfig.JVMOptions[c.Key], c.To == "true")
 			path, value = m.jvmOptions, list(options...)
 		case !c.Password:
@@ -59,30 +59,30 @@ func (m *Manifest) Settings(changes []tlschange.KeyChange) (Patch, error) {
 
 // withAuditDefaults puts a new audit log on the data volume. Beside Cassandra's other logs, it would end with each pod.
 // A manifest without an audit log also gets CSM's categories and daily files, or that volume would take every query.
-func (m *Manifest) withAuditDefaults(changes []tlschange.KeyChange) []tlschange.KeyChange {
-	turnsOn := func(c tlschange.KeyChange) bool {
-		return c.Section == tlschange.AuditSection && c.Key == "enabled" && c.To == "true"
+func (m *Manifest) withAuditDefaults(changes []nodeconfig.KeyChange) []nodeconfig.KeyChange {
+	turnsOn := func(c nodeconfig.KeyChange) bool {
+		return c.Section == nodeconfig.AuditSection && c.Key == "enabled" && c.To == "true"
 	}
 	if !slices.ContainsFunc(changes, turnsOn) {
 		return changes
 	}
 
-	var defaults []tlschange.KeyChange
-	if at(m.resource, m.cassandraYAML+"."+tlschange.AuditSection) == nil {
+	var defaults []nodeconfig.KeyChange
+	if at(m.resource, m.cassandraYAML+"."+nodeconfig.AuditSection) == nil {
 		defaults = newAuditLog()
 	}
-	defaults = append(defaults, tlschange.KeyChange{Section: tlschange.AuditSection, Key: "audit_logs_dir", To: auditFolder})
+	defaults = append(defaults, nodeconfig.KeyChange{Section: nodeconfig.AuditSection, Key: "audit_logs_dir", To: auditFolder})
 
 	return slices.Concat(changes, slices.DeleteFunc(defaults, m.hasOwnAuditOption))
 }
 
 // newAuditLog returns the keys with which securing turns on the audit log of a host.
-func newAuditLog() []tlschange.KeyChange {
-	off := tlschange.Settings{Access: tlschange.Access{Authorizer: tlschange.Permissions}}
+func newAuditLog() []nodeconfig.KeyChange {
+	off := nodeconfig.Settings{Access: nodeconfig.Access{Authorizer: nodeconfig.Permissions}}
 	on := off
 	on.Access.AuditLog = true
 
-	return append(tlschange.Changes(off, on, tlschange.Paths{}), tlschange.DailyAuditFiles)
+	return append(nodeconfig.Changes(off, on, nodeconfig.Paths{}), nodeconfig.DailyAuditFiles)
 }
 
 func withOption(options []*yaml.Node, option string, on bool) []*yaml.Node {
@@ -98,7 +98,7 @@ func (m *Manifest) storePassword() string {
 	of := func(section string) string {
 		return textAt(m.resource, m.cassandraYAML+"."+section+".keystore_password")
 	}
-	return cmp.Or(of(tlschange.ClientSection), of(tlschange.InternodeSection), defaultStorePassword)
+	return cmp.Or(of(nodeconfig.ClientSection), of(nodeconfig.InternodeSection), defaultStorePassword)
 }
 
 // checkDatacenters refuses a path for which a data centre of a K8ssandraCluster has its own value.
@@ -161,17 +161,17 @@ func (m *Manifest) runsBefore(r release.Release) bool {
 
 // securedSettings returns the patch with what securing gives a host.
 func (m *Manifest) securedSettings(without []string) (Patch, error) {
-	for _, o := range tlschange.Options {
+	for _, o := range nodeconfig.Options {
 		if o.IsClass && m.hasOwnClass(o.Key) {
 			without = append(without, o.Protection)
 		}
 	}
 	if m.runsBefore(podconfig.FirstHybridRelease) {
-		without = append(without, tlschange.PostQuantum)
+		without = append(without, nodeconfig.PostQuantum)
 	}
 
-	changes := tlschange.Changes(tlschange.Shipped(), tlschange.Secured(without...), tlschange.Paths{StoreFolder: storeFolder})
-	changes = append(changes, tlschange.DailyAuditFiles)
+	changes := nodeconfig.Changes(nodeconfig.Shipped(), nodeconfig.Secured(without...), nodeconfig.Paths{StoreFolder: storeFolder})
+	changes = append(changes, nodeconfig.DailyAuditFiles)
 	return m.Settings(slices.DeleteFunc(changes, m.hasOwnAuditOption))
 }
 
@@ -182,8 +182,8 @@ func (m *Manifest) hasOwnClass(key string) bool {
 	return class != "" && !strings.Contains(class, "AllowAll")
 }
 
-func (m *Manifest) hasOwnAuditOption(c tlschange.KeyChange) bool {
-	return c.Section == tlschange.AuditSection && c.Key != "enabled" && at(m.resource, m.cassandraYAML+"."+c.Path()) != nil
+func (m *Manifest) hasOwnAuditOption(c nodeconfig.KeyChange) bool {
+	return c.Section == nodeconfig.AuditSection && c.Key != "enabled" && at(m.resource, m.cassandraYAML+"."+c.Path()) != nil
 }
 
 // GuardsManagementAPI reports whether the management API asks for client certificates.

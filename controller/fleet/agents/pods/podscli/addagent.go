@@ -12,10 +12,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // AddAgent is the verb add-agent of the noun cluster.
@@ -78,7 +78,7 @@ func AddAgent(a *cli.App) *cobra.Command {
 // leftOut keeps a new data centre from refusing the clients that the rest of its cluster serves.
 func leftOut(s *cli.Session, cluster string) []string {
 	if cli.HasTLSWithoutCertificates(s, cluster) {
-		return []string{tlschange.ClientCertificates}
+		return []string{nodeconfig.ClientCertificates}
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func printManifest(s *cli.Session, m *manifest.Manifest) error {
 		return err
 	}
 	if s.Machine() && s.Format() != "yaml" {
-		return s.Print(ui.View{Object: map[string]string{"manifest": string(text)}, Name: func(any) string { return m.Name }})
+		return s.Print(term.View{Object: map[string]string{"manifest": string(text)}, Name: func(any) string { return m.Name }})
 	}
 
 	if _, err := s.Out.Write(text); err != nil {

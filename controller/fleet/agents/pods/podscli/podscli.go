@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm cluster pod-rule` command.
@@ -20,8 +20,8 @@ func Command(a *cli.App) *cobra.Command {
 	return cli.Group("pod-rule", "Rules by which Kubernetes pods join a cluster", list(a), set(a), remove(a))
 }
 
-func rulesView(s *cli.Session, rules []api.PodRule) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "RULE"}, {Name: "NAMESPACE"}, {Name: "SERVICE ACCOUNT"}, {Name: "NETWORKS"},
+func rulesView(s *cli.Session, rules []api.PodRule) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "RULE"}, {Name: "NAMESPACE"}, {Name: "SERVICE ACCOUNT"}, {Name: "NETWORKS"},
 		{Name: "PODS"}, {Name: "SERVICES", Wide: true}, {Name: "KEYS", Wide: true},
 		{Name: "DOMAIN", Wide: true}, {Name: "ISSUER", Wide: true}, {Name: "UPDATED"}}}
 	var warnings []string
@@ -37,7 +37,7 @@ func rulesView(s *cli.Session, rules []api.PodRule) ui.View {
 
 	slices.Sort(warnings)
 	s.Warn(slices.Compact(warnings)) // both rules of a pair have the warning
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }
 
 func list(a *cli.App) *cobra.Command {

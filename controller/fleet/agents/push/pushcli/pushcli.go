@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command returns the `csm node push` command.
@@ -94,7 +94,7 @@ func settings(a *cli.App) *cobra.Command {
 	})
 }
 
-func settingsView(_ *cli.Session, v api.PushSettings) ui.View {
+func settingsView(_ *cli.Session, v api.PushSettings) term.View {
 	var b strings.Builder
 	section := func(title, line string) {
 		if line != "" {
@@ -112,7 +112,7 @@ func settingsView(_ *cli.Session, v api.PushSettings) ui.View {
 	section("Certificate", v.Certificate)
 	section("Line for sudoers", v.SudoRule)
 	section("Line for sudoers, only while `csm node push install-agent` runs", v.InstallSudoRule)
-	return ui.View{Text: b.String()}
+	return term.View{Text: b.String()}
 }
 
 func teardown(a *cli.App) *cobra.Command {

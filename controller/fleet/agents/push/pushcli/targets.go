@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func add(a *cli.App) *cobra.Command {
@@ -39,8 +39,8 @@ func add(a *cli.App) *cobra.Command {
 		}
 		body := api.NewPushTarget{Node: args[0], Host: h, IPs: *ips, DNS: *dns, CassandraYaml: *cassandra,
 			AgentYaml: *agentYAML, Rejoin: *rejoin}
-		return cli.PrintSend(s, op.SetPushTarget(cluster, body), func(s *cli.Session, t api.PushTarget) ui.View {
-			return ui.View{Table: table(s, []api.PushTarget{t}), Note: "next: csm node push run -c " + resource.Last(cluster)}
+		return cli.PrintSend(s, op.SetPushTarget(cluster, body), func(s *cli.Session, t api.PushTarget) term.View {
+			return term.View{Table: table(s, []api.PushTarget{t}), Note: "next: csm node push run -c " + resource.Last(cluster)}
 		})
 	})
 }
@@ -58,7 +58,7 @@ func list(a *cli.App) *cobra.Command {
 }
 
 func showTargets(s *cli.Session, all []api.PushTarget, raws []any, doc json.RawMessage) error {
-	if err := s.Print(ui.View{Object: doc, Items: raws, Table: table(s, all)}); err != nil {
+	if err := s.Print(term.View{Object: doc, Items: raws, Table: table(s, all)}); err != nil {
 		return err
 	}
 	for _, t := range all {
@@ -69,8 +69,8 @@ func showTargets(s *cli.Session, all []api.PushTarget, raws []any, doc json.RawM
 	return nil
 }
 
-func table(s *cli.Session, all []api.PushTarget) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "HOST"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "LAST SUCCESS"},
+func table(s *cli.Session, all []api.PushTarget) *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "NODE"}, {Name: "HOST"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "LAST SUCCESS"},
 		{Name: "LAST ERROR"}}}
 	for _, x := range all {
 		t.Add(resource.Last(x.Name), hostText(x.Host), x.State, s.Ago(x.LastSuccessTime), cmp.Or(x.Error, &api.PushError{}).Reason)

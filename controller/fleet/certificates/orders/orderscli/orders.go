@@ -14,12 +14,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // leavesPerRequest keeps a request within the controller's limits.
@@ -62,12 +62,12 @@ func Orders(a *cli.App) *cobra.Command {
 	})
 }
 
-func ordersView(s *cli.Session, signer api.Signer, all []api.SignerOrder) ui.View {
+func ordersView(s *cli.Session, signer api.Signer, all []api.SignerOrder) term.View {
 	slices.SortStableFunc(all, func(a, b api.SignerOrder) int {
 		return cmp.Or(cmp.Compare(a.Node, b.Node), a.CreateTime.Compare(b.CreateTime))
 	})
 
-	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ORDERED"}, {Name: "NEXT ORDER"},
+	t := &term.Table{Columns: []term.Column{{Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ORDERED"}, {Name: "NEXT ORDER"},
 		{Name: "NODE EXPIRES"}, {Name: "NAMES"}, {Name: "ORDER", Wide: true}}}
 	notes := []string{"signer: " + describeSigner(signer)}
 	for _, o := range all {
@@ -77,7 +77,7 @@ func ordersView(s *cli.Session, signer api.Signer, all []api.SignerOrder) ui.Vie
 			notes = append(notes, strings.TrimSuffix(fmt.Sprintf("%s: %s\n  %s", resource.Short(o.Node), o.Problem, o.Remedy), "\n  "))
 		}
 	}
-	return ui.View{Table: t, Note: strings.Join(notes, "\n")}
+	return term.View{Table: t, Note: strings.Join(notes, "\n")}
 }
 
 // describeSigner returns the signer with the flags that a change must repeat.
@@ -170,7 +170,7 @@ func printReceipts(s *cli.Session, all api.OrderReceipts) error {
 			text += fmt.Sprintf("%s: accepted, expires %s\n", who, s.Ago(r.NotAfter))
 		}
 	}
-	if err := s.Print(ui.View{Object: all, Text: text}); err != nil || refused == 0 {
+	if err := s.Print(term.View{Object: all, Text: text}); err != nil || refused == 0 {
 		return err
 	}
 

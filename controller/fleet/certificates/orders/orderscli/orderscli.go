@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // SetSigner is `csm ca set-signer`.
@@ -45,16 +45,16 @@ func SetSigner(a *cli.App) *cobra.Command {
 		}
 		body.Reason = s.Reason
 
-		return cli.PrintSend(s, op.SetSigner(s.AuthorityName(args[0]), body), func(s *cli.Session, v api.Signer) ui.View {
+		return cli.PrintSend(s, op.SetSigner(s.AuthorityName(args[0]), body), func(s *cli.Session, v api.Signer) term.View {
 			id := resource.Last(v.Authority)
-			t := &ui.Table{Columns: []ui.Column{{Name: "CA"}, {Name: "SIGNER"}, {Name: "ROOT"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "SHA256"}}}
+			t := &term.Table{Columns: []term.Column{{Name: "CA"}, {Name: "SIGNER"}, {Name: "ROOT"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "SHA256"}}}
 			t.Add(id, v.Signer, v.RootSubject, s.Ago(v.RootExpires), v.RootSHA256)
 
 			next := "`csm cluster set-cql-ca CLUSTER --ca " + id + " --reason WHY`"
 			if v.Signer != "person" {
 				next = "`csm ca test " + id + " -c CLUSTER`, then " + next
 			}
-			return ui.View{Table: t, Note: "compare the SHA-256 with that of your root. Next: " + next}
+			return term.View{Table: t, Note: "compare the SHA-256 with that of your root. Next: " + next}
 		})
 	})
 }
@@ -80,7 +80,7 @@ func Test(a *cli.App) *cobra.Command {
 		if v.Issuer != "" && len(v.Problems) == 0 {
 			text = fmt.Sprintf("%s signed a certificate that passes every check, and expires %s\n", v.Issuer, s.Ago(v.NotAfter))
 		}
-		if err := s.Print(ui.View{Object: raw, Text: text, Note: strings.Join(v.Notes, "\n")}); err != nil || len(v.Problems) == 0 {
+		if err := s.Print(term.View{Object: raw, Text: text, Note: strings.Join(v.Notes, "\n")}); err != nil || len(v.Problems) == 0 {
 			return err
 		}
 		return fault.New(fault.Differs, "signer-unfit", "%s cannot sign for %s yet", args[0], resource.Last(cluster)).
@@ -123,22 +123,22 @@ func SetCQLCA(a *cli.App) *cobra.Command {
 	})
 }
 
-func cqlAuthorityView(_ *cli.Session, v api.CQLAuthority) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "CQL CA"}, {Name: "SWITCHED"}, {Name: "ANNOUNCED"}}}
+func cqlAuthorityView(_ *cli.Session, v api.CQLAuthority) term.View {
+	t := &term.Table{Columns: []term.Column{{Name: "CLUSTER"}, {Name: "CQL CA"}, {Name: "SWITCHED"}, {Name: "ANNOUNCED"}}}
 	t.Add(resource.Last(v.Cluster), cmp.Or(resource.Last(v.Authority), "its own"), fmt.Sprintf("%d of %d", v.Serving, v.Nodes),
 		resource.Last(v.Announced))
 
 	switch {
 	case v.Announced != "":
-		return ui.View{Table: t, Note: "give the root to all clients, renew the bundles, then run this again without --announce"}
+		return term.View{Table: t, Note: "give the root to all clients, renew the bundles, then run this again without --announce"}
 	case len(v.Unable) > 0:
-		return ui.View{Table: t, Note: "a node orders once its CQL port has a keystore of its own; `csm doctor -c " +
+		return term.View{Table: t, Note: "a node orders once its CQL port has a keystore of its own; `csm doctor -c " +
 			resource.Last(v.Cluster) + "` has the steps"}
 	case v.Authority != "":
-		return ui.View{Table: t, Note: "`csm ca orders " + resource.Last(v.Authority) + "` shows the progress"}
+		return term.View{Table: t, Note: "`csm ca orders " + resource.Last(v.Authority) + "` shows the progress"}
 	case v.Serving < v.Nodes:
-		return ui.View{Table: t, Note: "each node keeps its present certificate until its turn; `csm node list -c " +
+		return term.View{Table: t, Note: "each node keeps its present certificate until its turn; `csm node list -c " +
 			resource.Last(v.Cluster) + "` shows the progress"}
 	}
-	return ui.View{Table: t}
+	return term.View{Table: t}
 }

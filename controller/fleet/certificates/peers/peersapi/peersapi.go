@@ -11,14 +11,14 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -77,7 +77,7 @@ func (s service) issue(ctx context.Context, in *struct {
 		return &rest.Body[LoaderCertificate]{}, err
 	}
 
-	anchors, err := peers.Anchors(ctx, s.env.Store, in.Name(), tlschange.OnlyPeerCA.Store(), s.env.Clock.Now())
+	anchors, err := peers.Anchors(ctx, s.env.Store, in.Name(), nodeconfig.OnlyPeerCA.Store(), s.env.Clock.Now())
 	if err != nil {
 		return nil, err
 	}

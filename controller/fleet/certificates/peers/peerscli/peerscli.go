@@ -16,11 +16,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 const (
@@ -87,7 +87,7 @@ func (l *loader) run(s *cli.Session, cluster string) (err error) {
 	if err := l.write(s, key, issued); err != nil {
 		return err
 	}
-	return s.PrintRaw(raw, ui.View{Prose: true, Text: fmt.Sprintf("Valid until %s. Give sstableloader the option -f %s\n",
+	return s.PrintRaw(raw, term.View{Prose: true, Text: fmt.Sprintf("Valid until %s. Give sstableloader the option -f %s\n",
 		issued.ExpireTime.UTC().Format(time.RFC3339), l.path(settingsFile))})
 }
 

@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command is the noun rollout.
@@ -102,7 +102,7 @@ func rolloutPlan(a *cli.App) *cobra.Command {
 			return err
 		}
 		text := planText(p, again(c, cluster, p.PlanHash[:16]))
-		if err := s.Print(ui.View{Object: raw, Prose: true, Text: text}); err != nil {
+		if err := s.Print(term.View{Object: raw, Prose: true, Text: text}); err != nil {
 			return err
 		}
 		s.RepeatImpact(text, p.Impact)
@@ -198,7 +198,7 @@ func afterRollout(s *cli.Session, r api.Rollout, raw json.RawMessage, want strin
 	if s.Wait {
 		return followRollout(s, r, raw, want)
 	}
-	return s.Print(ui.View{Object: raw, Text: PictureText(picture(r), s.Now()), Name: func(any) string { return r.Name }})
+	return s.Print(term.View{Object: raw, Text: PictureText(picture(r), s.Now()), Name: func(any) string { return r.Name }})
 }
 
 func rolloutStatus(a *cli.App) *cobra.Command {
@@ -228,13 +228,13 @@ func rolloutExplain(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: raw, Prose: true, Text: explainText(r, s.Now())})
+		return s.Print(term.View{Object: raw, Prose: true, Text: explainText(r, s.Now())})
 	})
 }
 
 func explainText(r api.Rollout, now time.Time) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s is %s since %s", cli.Short(r.Name), r.State, ui.Ago(now, r.StateTime))
+	fmt.Fprintf(&b, "%s is %s since %s", cli.Short(r.Name), r.State, term.Ago(now, r.StateTime))
 	if r.Note != "" {
 		b.WriteString(": " + r.Note)
 	}
@@ -250,7 +250,7 @@ func rolloutList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the rollouts of a cluster, or of all", Args: cobra.NoArgs,
 		Example: "  csm rollout list\n  csm rollout list -c prod-eu -o json"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		columns := []ui.Column{{Name: "ROLLOUT"}, {Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle},
+		columns := []term.Column{{Name: "ROLLOUT"}, {Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle},
 			{Name: "PROVED"}, {Name: "FAILED"}, {Name: "BEGAN"}, {Name: "NOTE"}}
 		return cli.PrintList(s, listRollouts(s), columns, func(r api.Rollout) []string {
 			n := countPhases(r)

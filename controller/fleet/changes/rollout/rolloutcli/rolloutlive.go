@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // followRollout shows a rollout until it is at its end, halted or paused. want is the state that it is to come to.
@@ -144,7 +144,7 @@ func PictureText(v ringview.View, now time.Time) string {
 	return linesText(ringview.Lines(v, now, 0, 0))
 }
 
-func linesText(lines []ui.Line) string {
+func linesText(lines []term.Line) string {
 	var b strings.Builder
 	for _, l := range lines {
 		b.WriteString(l.String() + "\n")

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -17,7 +17,7 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Rotations *rotation.Rotations
-	UsedBy    uses.Finder
+	UsedBy    cadeps.Finder
 	Readiness readiness.Sources
 }
 
@@ -35,7 +35,7 @@ func Feature(d Deps) feature.Feature {
 		Loops: []feature.Loop{
 			{Name: "carry on rotations", AfterRestore: feature.Held, Leader: true, Every: time.Second, Sparing: true, Run: d.Rotations.Watch},
 			{Name: "shut out former peers", AfterRestore: feature.Held, Leader: true, ByTenant: true, Sparing: true, Every: 10 * time.Second,
-				Rest: time.Second, Wake: []string{removal.EndSignal, record.RunEndSignal}, Run: evictor.Run}}}
+				Rest: time.Second, Wake: []string{removal.EndSignal, fleetdb.RunEndSignal}, Run: evictor.Run}}}
 }
 
 func (d Deps) routes(a *rest.API) {

@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
@@ -224,8 +224,8 @@ func (r drillReport) failed() (n uint64) {
 	return n
 }
 
-func (r drillReport) table() *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "DATACENTER"}, {Name: "WHEN"}, {Name: "QUERIES"}, {Name: "CONNECTIONS"},
+func (r drillReport) table() *term.Table {
+	t := &term.Table{Columns: []term.Column{{Name: "DATACENTER"}, {Name: "WHEN"}, {Name: "QUERIES"}, {Name: "CONNECTIONS"},
 		{Name: "FAILED"}, {Name: "P99"}}}
 	for _, part := range []struct {
 		when  string

@@ -19,11 +19,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
@@ -418,5 +418,5 @@ func (d *drill) tell() error {
 		note += "\nthe old CA is trusted still; withdraw it: " + cli.Hand("", "rotation", "retire", d.report.Rotation,
 			"--dry-run").Command + "\nor turn round: " + cli.Hand("", "rotation", "rollback", d.report.Rotation, cli.ReasonFlag).Command
 	}
-	return d.Print(ui.View{Object: raw, Table: d.report.table(), Note: note})
+	return d.Print(term.View{Object: raw, Table: d.report.table(), Note: note})
 }

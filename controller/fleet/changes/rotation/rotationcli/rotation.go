@@ -17,9 +17,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // Command is the noun rotation.
@@ -170,7 +170,7 @@ func rotationPlan(a *cli.App) *cobra.Command {
 			return err
 		}
 		text := planText(p, q)
-		if err := s.Print(ui.View{Object: raw, Prose: true, Text: text}); err != nil {
+		if err := s.Print(term.View{Object: raw, Prose: true, Text: text}); err != nil {
 			return err
 		}
 		if len(p.Blockers) == 0 {
@@ -349,7 +349,7 @@ func afterRotation(s *cli.Session, r rotationView, raw json.RawMessage, want str
 	if s.Wait {
 		return followRotation(s, r, raw, want)
 	}
-	return s.Print(ui.View{Object: raw, Prose: true, Text: r.text(s.Now()), Name: func(any) string { return r.Name }})
+	return s.Print(term.View{Object: raw, Prose: true, Text: r.text(s.Now()), Name: func(any) string { return r.Name }})
 }
 
 // needsOperator reports whether the rotation waits for an operator to retire it, or to decide about applications that
@@ -403,7 +403,7 @@ func rotationExplain(a *cli.App) *cobra.Command {
 		for _, e := range r.Timeline {
 			text += fmt.Sprintf("%s  %-15s %s\n", e.Time.UTC().Format(time.RFC3339), e.Phase, e.Message)
 		}
-		return s.Print(ui.View{Object: raw, Prose: true, Text: text})
+		return s.Print(term.View{Object: raw, Prose: true, Text: text})
 	})
 }
 
@@ -411,7 +411,7 @@ func rotationList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the rotations of a cluster", Args: cobra.NoArgs,
 		Example: "  csm rotation list -c prod-eu\n  csm rotation list -c prod-eu -o json"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		columns := []ui.Column{{Name: "ROTATION"}, {Name: "KIND"}, {Name: "PHASE"},
+		columns := []term.Column{{Name: "ROTATION"}, {Name: "KIND"}, {Name: "PHASE"},
 			{Name: "STATE", Style: cli.StateStyle}, {Name: "FROM"}, {Name: "TO"}, {Name: "BEGAN"}, {Name: "REASON"}}
 		return cli.PrintList(s, listRotations(s), columns, func(r api.Rotation) []string {
 			return []string{resource.Last(r.Name), r.Kind, r.Phase, r.State, resource.Last(r.AuthorityBefore),

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 func rotationSetAside(a *cli.App) *cobra.Command {
@@ -113,9 +113,9 @@ func showRetirePlan(s *cli.Session, r rotationView, except []string) error {
 	}
 
 	if onSystem(s) {
-		return s.Print(ui.View{Object: raw, Prose: true, Text: systemRetireText(p)})
+		return s.Print(term.View{Object: raw, Prose: true, Text: systemRetireText(p)})
 	}
-	return s.Print(ui.View{Object: raw, Prose: true, Text: r.retireText(p, except)})
+	return s.Print(term.View{Object: raw, Prose: true, Text: r.retireText(p, except)})
 }
 
 // awaitClosedLinks waits under --wait while CSM closes the old internode connections. After --timeout, the gate refuses the retire.

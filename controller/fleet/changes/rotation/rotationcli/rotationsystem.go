@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/term"
 )
 
 // isSystem reports whether name is the full name of a rotation of the system CA.
@@ -92,7 +92,7 @@ func showSystemPlan(s *cli.Session, q rotationAsk) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Print(ui.View{Object: raw, Prose: true, Text: systemPlanText(p, q.newRoot)}); err != nil || len(p.Blockers) == 0 {
+	if err := s.Print(term.View{Object: raw, Prose: true, Text: systemPlanText(p, q.newRoot)}); err != nil || len(p.Blockers) == 0 {
 		return err
 	}
 	return fault.New(fault.Refused, "rotation-blocked", "it would be refused: %s", p.Blockers[0].Message).Do("%s", p.Blockers[0].Remedy)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/cadeps"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -15,7 +15,7 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	SystemCA *systemca.Rotations
-	UsedBy   uses.Finder
+	UsedBy   cadeps.Finder
 	// Automatic is the setting ca_renewal.
 	Automatic bool
 	// Controller is the name of this controller, and Unsealed reports whether it may use keys.
