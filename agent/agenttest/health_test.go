@@ -16,7 +16,7 @@ func TestEachAgentAnswersHowItFindsItsRingWhenControllersAsk(t *testing.T) {
 		h, err = w.fleet.Health(t.Context(), cluster)
 		must(t, err)
 		for _, m := range h.Members {
-			if m.Look < look {
+			if m.HealthSeq < look {
 				return false
 			}
 		}

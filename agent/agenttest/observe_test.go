@@ -130,7 +130,7 @@ func TestAnAgentInObserveWithALoginReadsOfCassandraAndChangesNothing(t *testing.
 	must(t, err)
 	w.await("what it read is told", func() bool {
 		health, err := w.fleet.Health(t.Context(), cluster)
-		return err == nil && len(health.Members) == 1 && health.Members[0].Look >= look
+		return err == nil && len(health.Members) == 1 && health.Members[0].HealthSeq >= look
 	})
 	if cassandra.Logins() == 0 ||
 		!slices.ContainsFunc(cassandra.Asked(), func(q string) bool { return strings.Contains(q, "system_views.clients") }) {

@@ -205,8 +205,8 @@ type Store struct {
 	// Dormant is true if the running Cassandra started before cassandra.yaml turned TLS on, and so does not serve the store.
 	// Read leaves it to its caller.
 	Dormant bool
-	// Company is set if the store serves only CQL, so that another CA may sign its leaf.
-	Company externalca.File
+	// ExternalCA is set if the store serves only CQL, so that another CA may sign its leaf.
+	ExternalCA externalca.File
 
 	sections []*Section
 	needsRSA bool

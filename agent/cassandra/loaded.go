@@ -71,8 +71,8 @@ func (r *reader) ownTruststore(s *Store) {
 // Check is keystore.Check adapted to the store's use. A keystore that serves only CQL needs no clientAuth, and problems
 // of a truststore that Cassandra does not load are ignored. A leaf may be a CA, as `openssl req -x509` makes it by default.
 func (s *Store) Check(ks *keystore.KeyStore, anchors []*x509.Certificate, e keystore.Expect) []keystore.Problem {
-	if ks != nil && s.Company.Signed(ks.Chain) {
-		ks, e = s.ExpectCompany(*ks, e)
+	if ks != nil && s.ExternalCA.Signed(ks.Chain) {
+		ks, e = s.ExpectExternalCA(*ks, e)
 	}
 	if s.Name == StoreClient && e.EKUs == nil {
 		e.EKUs = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}

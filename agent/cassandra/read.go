@@ -36,8 +36,8 @@ type Options struct {
 	LastWorkDir string
 	// Identity is the SPIFFE ID that CSM gives this node; empty before the agent has joined.
 	Identity string
-	// Company is the agent's file for a CQL port that another CA signs for. It may be empty.
-	Company externalca.File
+	// ExternalCA is the agent's file for a CQL port that another CA signs for. It may be empty.
+	ExternalCA externalca.File
 	// Resolve turns a host name into addresses; nil asks the system. Hostname is this host's name; nil asks the system.
 	Resolve  func(ctx context.Context, host string) ([]netip.Addr, error)
 	Hostname func() (string, error)
@@ -79,7 +79,7 @@ func (o Options) Read(configPath string) (*Instance, []Finding, error) {
 	o.findsMove = true
 	i, findings, err := o.parse(path, data)
 	if err == nil {
-		i.UseCompany(o.Company)
+		i.UseExternalCA(o.ExternalCA)
 	}
 	return i, findings, err
 }

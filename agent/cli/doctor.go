@@ -284,7 +284,7 @@ func (d *doctor) leaf(instance string, s *cassandra.Store, running bool) {
 	if err != nil || keys == nil || len(keys.Chain) == 0 {
 		return // the agent and inspect report a missing or unreadable store
 	}
-	end := servedchain.End(keys.Chain, append(s.Company.Roots(), anchors...))
+	end := servedchain.End(keys.Chain, append(s.ExternalCA.Roots(), anchors...))
 	left, floor := end.Sub(d.now), repairFloor(s, keys)
 	switch {
 	case running && left < min(24*time.Hour, floor):

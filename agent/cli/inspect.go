@@ -176,7 +176,7 @@ func inspectStore(i *cassandra.Instance, s *cassandra.Store, g *term.Global) ins
 
 // repairFloor returns the remaining lifetime below which a leaf should have been renewed. Another CA may sign for only a day.
 func repairFloor(s *cassandra.Store, ks *keystore.KeyStore) time.Duration {
-	if ks == nil || !s.Company.Signed(ks.Chain) {
+	if ks == nil || !s.ExternalCA.Signed(ks.Chain) {
 		return decide.RepairFloor
 	}
 	return decide.Floor(decide.StoreView{NotBefore: ks.Leaf().NotBefore, NotAfter: ks.Leaf().NotAfter})

@@ -83,7 +83,7 @@ func probeAll(cmd *cobra.Command, inst *cassandra.Instance, args []string, kind 
 		if err != nil {
 			return err
 		}
-		q.Certificate, q.Roots = cert, append(anchors, s.Company.Roots()...)
+		q.Certificate, q.Roots = cert, append(anchors, s.ExternalCA.Roots()...)
 		if inst.Listen.IsValid() && !inst.Listen.IsUnspecified() {
 			q.Local = inst.Listen
 		}

@@ -16,8 +16,8 @@ func TestAStoreMustMeetCriticalConstraintsOnDirectoryNames(t *testing.T) {
 	now, key := time.Now(), signertest.NewKey(t)
 	root := signertest.NewRoot(t, "Root", now)
 	issuing := root.Below("Issuing", signertest.OnlyOrganization("Acme", true))
-	store := cassandra.Store{Company: externalca.In(t.TempDir())}
-	if err := store.Company.AddRoots([][]byte{root.Certificate.Raw}); err != nil {
+	store := cassandra.Store{ExternalCA: externalca.In(t.TempDir())}
+	if err := store.ExternalCA.AddRoots([][]byte{root.Certificate.Raw}); err != nil {
 		t.Fatal(err)
 	}
 

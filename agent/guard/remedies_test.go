@@ -25,7 +25,7 @@ func (n *node) pages() (errors []health.Condition) {
 	facts.Running, facts.Guard, facts.Proofs = n.target.Protection.Model, n.Facts(), &agentv1.ProtectionProofs{}
 	facts.Doors = &agentv1.DoorFacts{Overrides: n.runner.Overrides(), Listeners: observe.Listing{}.Facts(file)}
 
-	reported := protection.Node{Name: "tenants/t/clusters/prod/nodes/n1", Connected: true, Running: true, Facts: facts}
+	reported := protection.Report{Name: "tenants/t/clusters/prod/nodes/n1", Connected: true, Running: true, Facts: facts}
 	for _, c := range reported.Conditions(protection.Declared{Required: n.Required, Model: n.Model, Time: n.Declared.UnixMilli()}, n.view.Now) {
 		if c.Severity == health.Error {
 			errors = append(errors, c)

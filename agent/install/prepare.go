@@ -180,7 +180,7 @@ func (t *transaction) preflightNew(context.Context) error {
 	key := t.new.key
 	if p.Ordered {
 		e.Names = certificate.Names{}
-		if key, e = s.ExpectCompany(*key, e); len(e.Roots) == 0 {
+		if key, e = s.ExpectExternalCA(*key, e); len(e.Roots) == 0 {
 			return refuse("bad-plan", "the root of the ordered certificate is unknown")
 		}
 	}

@@ -41,7 +41,7 @@ func (t *transaction) shrinkFits(grows int, anchors []*x509.Certificate) error {
 
 // stillNeeded fails if the leaf in the store would no longer chain to an anchor.
 func (t *transaction) stillNeeded(anchors []*x509.Certificate) error {
-	if t.old.key == nil || t.site.Store.Company.Signed(t.old.key.Chain) {
+	if t.old.key == nil || t.site.Store.ExternalCA.Signed(t.old.key.Chain) {
 		return nil
 	}
 	l := t.old.key.Leaf()
@@ -53,7 +53,7 @@ func (t *transaction) stillNeeded(anchors []*x509.Certificate) error {
 
 // servedNeeds fails if the leaf that a port serves would no longer chain to an anchor. It may be older than the file.
 func (t *transaction) servedNeeds(port cassandra.Port, r probe.Result) error {
-	if !t.plan.Shrink || len(r.Chain) == 0 || t.site.Store.Company.Signed(r.Chain) {
+	if !t.plan.Shrink || len(r.Chain) == 0 || t.site.Store.ExternalCA.Signed(r.Chain) {
 		return nil
 	}
 	l := r.Chain[0]

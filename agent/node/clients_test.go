@@ -37,7 +37,7 @@ func TestOnlyAConnectionThatIsCertainlyNewIsFresh(t *testing.T) {
 	inst.Client.Enabled = true
 	n := &Node{inst: inst, o: Options{Clock: clock}, health: health{soon: make(chan struct{}, 1)}}
 	n.links.clients = links.Open(filepath.Join(t.TempDir(), ClientsFile), kernel, clock)
-	look := func(leaf string, a netip.AddrPort) (fresh, told bool) {
+	observe := func(leaf string, a netip.AddrPort) (fresh, told bool) {
 		t.Helper()
 		c := &agentv1.ClientFacts{}
 		is := n.freshClients(inst, []byte(leaf), c)
@@ -50,17 +50,17 @@ func TestOnlyAConnectionThatIsCertainlyNewIsFresh(t *testing.T) {
 		return is(a), len(c.LeafSha256) == 32 && c.FreshUnseen == ""
 	}
 	before := kernel.connect(40000, 1)
-	if fresh, told := look("one", before); fresh || !told {
+	if fresh, told := observe("one", before); fresh || !told {
 		t.Error("what was there when the agent began is fresh")
 	}
 	clock.Advance(time.Hour)
-	if fresh, _ := look("one", kernel.connect(40001, 2)); !fresh {
+	if fresh, _ := observe("one", kernel.connect(40001, 2)); !fresh {
 		t.Error("a connection that came under this leaf is old")
 	}
 	n.noteClients() // a reload brings the second leaf
 	after := kernel.connect(40002, 3)
 	for a, want := range map[netip.AddrPort]bool{before: false, after: true} {
-		if fresh, _ := look("two", a); fresh != want {
+		if fresh, _ := observe("two", a); fresh != want {
 			t.Errorf("%s is fresh: %v, want %v", a, fresh, want)
 		}
 	}
@@ -73,22 +73,22 @@ func TestOnlyAConnectionThatIsCertainlyNewIsFresh(t *testing.T) {
 	kernel.there = nil // the client goes, and comes back from the same port
 	if again := kernel.connect(40000, 9); n.everyHealth(time.Second) != time.Second {
 		t.Error("looks less often than it was told to")
-	} else if fresh, _ := look("two", again); !fresh {
+	} else if fresh, _ := observe("two", again); !fresh {
 		t.Error("a new connection from an old port is old")
 	}
 	clock.Advance(time.Hour)
 	if got := n.everyHealth(time.Hour); got != time.Hour {
 		t.Errorf("looks again after %s an hour later", got)
 	}
-	if fresh, told := look("three", netip.AddrPortFrom(before.Addr(), 40000)); fresh || !told {
+	if fresh, told := observe("three", netip.AddrPortFrom(before.Addr(), 40000)); fresh || !told {
 		t.Error("a leaf that came without a reload of ours: what is there may be older")
 	}
 	kernel.err = errors.New("no netlink")
-	if _, told := look("three", before); told {
+	if _, told := observe("three", before); told {
 		t.Error("the kernel tells nothing, and it is known")
 	}
 	inst.Client.Enabled = false
-	if _, told := look("three", before); told {
+	if _, told := observe("three", before); told {
 		t.Error("plaintext has no leaf")
 	}
 }

@@ -18,7 +18,7 @@ func (n *Node) followFolder(ctx context.Context) {
 	}
 
 	if n.migration.runner.FetchNotes(ctx) {
-		n.look(ctx, true)
+		n.inspect(ctx, true)
 	}
 	if n.inst == nil {
 		return
@@ -33,13 +33,13 @@ func (n *Node) followFolder(ctx context.Context) {
 	}
 
 	n.log.Warn("the store folder was gone; restoring it")
-	n.look(ctx, true)
+	n.inspect(ctx, true)
 	for _, s := range n.storesNow() {
 		if err := n.installer.Refill(ctx, n.site(s)); err != nil {
 			n.log.Error("failed to restore the store; will retry", "store", s.Name, "error", err)
 		}
 	}
-	n.look(ctx, true)
+	n.inspect(ctx, true)
 }
 
 // whyRestartLeavesRing says why the hook must not repeat the command line of a node that has joined since its start, or returns "".

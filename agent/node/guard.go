@@ -52,7 +52,7 @@ func (n *Node) acceptProtections(ctx context.Context, target *agentv1.Target) {
 	n.required = n.guard.Required
 	n.mu.Unlock()
 	if changed {
-		n.look(ctx, true)
+		n.inspect(ctx, true)
 		n.healthSoon()
 		n.protections.wake() // the target has woken it before these were required
 	}
@@ -79,7 +79,7 @@ func (n *Node) tendConfig(ctx context.Context) {
 		v.Held = fault.New(fault.Refused, "copied-state", "the agent's state folder was copied from another machine")
 	}
 	if n.guard.Advance(ctx, v) {
-		n.look(ctx, true)
+		n.inspect(ctx, true)
 		n.poke()
 	}
 
@@ -110,7 +110,7 @@ func (n *Node) observeConfig(file *cassandra.Instance) *cassandra.Instance {
 func (n *Node) migrationFacts() *agentv1.MigrationFacts {
 	f := n.migration.runner.Facts()
 	f.Guard = n.guard.Facts()
-	f.Doors = n.doorFacts()
+	f.Doors = n.protectionFacts()
 	f.IsSeed = n.inst != nil && n.inst.IsSeed()
 	f.CanRelay = !n.o.Instance.CQL.Off
 	return f

@@ -108,7 +108,7 @@ func (n *Node) watchHealth(ctx context.Context) {
 				return
 			}
 		}
-		n.lookHealth(ctx)
+		n.checkHealth(ctx)
 		due = n.o.Clock.Now().Add(time.Duration(float64(n.everyHealth(every)) * (0.9 + 0.2*n.o.Jitter())))
 	}
 }
@@ -125,13 +125,13 @@ func (n *Node) checkNewNode(ctx context.Context) {
 		n.askSelfCheck()
 		n.checkSelf(ctx)
 		n.proveProtections(ctx)
-		n.lookHealth(ctx)
+		n.checkHealth(ctx)
 	}
 }
 
 // restBeforeLook waits until a check is due. A new request may shorten the wait. It returns false if ctx ends.
 func (n *Node) restBeforeLook(ctx context.Context) bool {
-	due := n.o.Clock.Now().Add(n.untilLook())
+	due := n.o.Clock.Now().Add(n.untilHealthCheck())
 	for {
 		timer := n.o.Clock.NewTimer(due.Sub(n.o.Clock.Now()))
 		select {
@@ -146,16 +146,16 @@ func (n *Node) restBeforeLook(ctx context.Context) bool {
 			n.proveProtections(ctx)
 		case <-n.health.soon:
 			timer.Stop()
-			if sooner := n.o.Clock.Now().Add(n.untilLook()); sooner.Before(due) {
+			if sooner := n.o.Clock.Now().Add(n.untilHealthCheck()); sooner.Before(due) {
 				due = sooner
 			}
 		}
 	}
 }
 
-// untilLook returns the delay before the next check. It is short after a request from the controllers, and after a
+// untilHealthCheck returns the delay before the next check. It is short after a request from the controllers, and after a
 // reload, when a rotation waits for clients to reconnect.
-func (n *Node) untilLook() time.Duration {
+func (n *Node) untilHealthCheck() time.Duration {
 	asked := n.isAsked()
 	n.mu.Lock()
 	rested, reloaded := n.o.Clock.Since(n.health.looked), n.o.Clock.Since(n.health.reloaded)
@@ -193,9 +193,9 @@ func (n *Node) isAsked() bool {
 }
 
 // askHealth records the controllers' request for a check. The caller holds n.mu.
-func (n *Node) askHealth(look uint64) {
-	if look > n.health.asked {
-		n.health.asked = look
+func (n *Node) askHealth(seq uint64) {
+	if seq > n.health.asked {
+		n.health.asked = seq
 		n.healthSoon()
 	}
 }
@@ -207,11 +207,11 @@ func (n *Node) healthSoon() {
 	}
 }
 
-// lookHealth runs one health check. A requested check also lists the ring, so that the gossip state is equally fresh.
-func (n *Node) lookHealth(ctx context.Context) {
+// checkHealth runs one health check. A requested check also lists the ring, so that the gossip state is equally fresh.
+func (n *Node) checkHealth(ctx context.Context) {
 	n.mu.Lock()
-	inst, up, look, migration := n.ownCert, n.up, n.health.asked, n.target.GetMigration()
-	asked, earlierHints := look > n.health.facts.GetLook(), n.health.facts.GetHints()
+	inst, up, seq, migration := n.ownCert, n.up, n.health.asked, n.target.GetMigration()
+	asked, earlierHints := seq > n.health.facts.GetLook(), n.health.facts.GetHints()
 	n.mu.Unlock()
 	if inst == nil {
 		return
@@ -226,7 +226,7 @@ func (n *Node) lookHealth(ctx context.Context) {
 	observed := n.examine(ctx, inst)
 	listed.Wait()
 	c.History, c.Tools = n.readClientHistory(ctx, inst, up), n.health.tools.Facts()
-	linkCheck := n.checkLinks(ctx, inst, migration, look)
+	linkCheck := n.checkLinks(ctx, inst, migration, seq)
 	for _, name := range migration.GetAttempts() {
 		done := func() {}
 		if name == nodeconfig.TryDefaultPassword {
@@ -239,7 +239,7 @@ func (n *Node) lookHealth(ctx context.Context) {
 		return
 	}
 	now := timestamppb.New(n.o.Clock.Now())
-	h.Time, h.Look, c.Time = now, look, now
+	h.Time, h.Look, c.Time = now, seq, now
 	n.mu.Lock()
 	if w := inst.Working(n.ring.view); w != nil {
 		h.Works = append([]*agentv1.Work{w}, h.Works[:min(len(h.Works), 19)]...)

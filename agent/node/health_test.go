@@ -15,28 +15,28 @@ import (
 func TestAQuestionOfTheControllersIsAnsweredAtOnce(t *testing.T) {
 	clock := clockwork.NewFakeClockAt(at)
 	n := &Node{o: Options{Clock: clock}}
-	if got := n.untilLook(); got != ringSoon {
+	if got := n.untilHealthCheck(); got != ringSoon {
 		t.Errorf("Cassandra came or went, and no probe follows: %s", got)
 	}
 	n.health.asked = 7
-	if got := n.untilLook(); got != 0 {
+	if got := n.untilHealthCheck(); got != 0 {
 		t.Errorf("the first question waits %s", got)
 	}
 	n.health.looked = clock.Now()
 	clock.Advance(healthPause / 2)
-	if got := n.untilLook(); got != healthPause/2 {
+	if got := n.untilHealthCheck(); got != healthPause/2 {
 		t.Errorf("half a pause after a look the next one waits %s", got)
 	}
 	n.target = &agentv1.Target{Migration: &agentv1.MigrationTarget{}}
-	if got := n.untilLook(); got != 0 {
+	if got := n.untilHealthCheck(); got != 0 {
 		t.Errorf("the question of a migration waits %s", got)
 	}
 	n.health.facts = &agentv1.HealthFacts{Look: 7}
-	if got := n.untilLook(); got != ringSoon {
+	if got := n.untilHealthCheck(); got != ringSoon {
 		t.Errorf("it was answered, and the next look comes after %s", got)
 	}
 	n.health.reloaded = clock.Now()
-	if got := n.untilLook(); got != healthPause {
+	if got := n.untilHealthCheck(); got != healthPause {
 		t.Errorf("clients are looked for %s after a reload", got)
 	}
 }

@@ -84,7 +84,7 @@ func (h *host) start(o Options) {
 	var err error
 	h.Node, err = Open(o)
 	h.must(err)
-	h.look(h.t.Context(), true)
+	h.inspect(h.t.Context(), true)
 }
 
 func (h *host) restartAgent(change func(*Options)) {
@@ -96,7 +96,7 @@ func (h *host) restartAgent(change func(*Options)) {
 
 func (h *host) listen() {
 	h.ports.Internode = true
-	h.look(h.t.Context(), true)
+	h.inspect(h.t.Context(), true)
 }
 
 func (h *host) store() *cassandra.Store { return h.inst.Stores[0] }
@@ -106,7 +106,7 @@ func (h *host) installFirst() error {
 	leaf := ca.Leaf()
 	_, err := h.installer.Run(h.t.Context(),
 		install.Plan{Site: h.site(h.store()), Generation: 1, Key: leaf.Key, Chain: leaf.Chain, Anchors: []*x509.Certificate{ca.Root}})
-	h.look(h.t.Context(), true)
+	h.inspect(h.t.Context(), true)
 	return err
 }
 
@@ -285,7 +285,7 @@ func TestAnObservingPodDoesNotReencodeItsStores(t *testing.T) {
 		stop()
 
 		h.writeYAML(h.o.Instance.Config, "another")
-		h.look(h.t.Context(), true)
+		h.inspect(h.t.Context(), true)
 		return stamp(h.store().KeystorePath) != before
 	})
 }

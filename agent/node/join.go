@@ -20,7 +20,7 @@ func (n *Node) Join(ctx context.Context) (*state.Identity, error) {
 		return id, nil
 	}
 	if n.inst == nil {
-		n.look(ctx, true)
+		n.inspect(ctx, true)
 	}
 	j := n.o.Config.JoinFor(n.o.Instance)
 	return join.Join(ctx, n.folder, join.Options{Controllers: n.o.Config.Controllers, Pin: n.o.Config.Pin, Cluster: n.o.Config.Cluster,
@@ -54,7 +54,7 @@ func (n *Node) join(ctx context.Context) error {
 			return nil
 		case <-n.o.Clock.After(pause.Jittered(round, n.o.Jitter())):
 		}
-		n.look(ctx, true)
+		n.inspect(ctx, true)
 	}
 }
 

@@ -158,7 +158,7 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	}
 	address := inst.CQLPort().Address.String()
 	served := own
-	if roots := store.Company.Roots(); len(roots) > 0 {
+	if roots := store.ExternalCA.Roots(); len(roots) > 0 {
 		anchors = append(anchors, roots...)
 		if served, err = install.Certificate(store); err != nil {
 			return nil, err

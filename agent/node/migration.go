@@ -79,7 +79,7 @@ func (n *Node) migrate(ctx context.Context, target *agentv1.Target) {
 	}
 
 	if n.migration.runner.Advance(ctx, v) {
-		n.look(ctx, true)
+		n.inspect(ctx, true)
 		n.poke()
 	}
 	if v.Held == nil && n.runsWithStep(v.Up) {
@@ -145,7 +145,7 @@ func (n *Node) isolated(ctx context.Context) string {
 
 // checkLinks tells which inbound links are encrypted, and tries mutual handshakes if asked to. It returns nil unless a
 // migration runs.
-func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agentv1.MigrationTarget, look uint64) *agentv1.LinkCheck {
+func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agentv1.MigrationTarget, seq uint64) *agentv1.LinkCheck {
 	if t == nil {
 		return nil
 	}
@@ -153,7 +153,7 @@ func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agen
 	if err != nil {
 		c = &agentv1.LinkCheck{Unseen: clip.Bytes(err.Error(), 500)}
 	}
-	c.Look, c.UsesDefaultRole = look, n.o.Instance.CQL.Username == nodeconfig.DefaultRole
+	c.Look, c.UsesDefaultRole = seq, n.o.Instance.CQL.Username == nodeconfig.DefaultRole
 	c.Watches = t.Watch
 	if t.Handshake {
 		n.dialPeers(ctx, inst, n.peers(ctx, inst), c)

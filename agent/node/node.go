@@ -58,8 +58,8 @@ const (
 	tick = 15 * time.Second
 	// firstTick is the interval while a change is expected, such as Cassandra's start. It grows to tick.
 	firstTick = time.Second
-	// fullLook is how often everything is read again although nothing seems to have changed.
-	fullLook = 10 * time.Minute
+	// fullInspection is how often everything is read again although nothing seems to have changed.
+	fullInspection = 10 * time.Minute
 )
 
 // Options of a Node.
@@ -148,7 +148,7 @@ type Node struct {
 	rest       map[string]time.Time // store -> earliest time of the next periodic proof
 	actions    map[string]decide.Action
 	stamps     map[string]string // path -> its stamp at the last full look
-	looked     time.Time
+	inspected  time.Time
 	pace       time.Duration
 	sent       *agentv1.Report
 	compared   *agentv1.Hello // the snapshot that was last compared with sent
@@ -304,18 +304,18 @@ func (n *Node) poke() {
 // Run joins if necessary, keeps the stream open, and runs the main loop until ctx ends. It finishes a running install
 // before it returns. An error is a problem that an operator must fix before the agent can work.
 func (n *Node) Run(ctx context.Context) error {
-	n.look(ctx, true)
+	n.inspect(ctx, true)
 	if err := n.settleAll(ctx); err != nil {
 		n.log.Error("failed to finish an interrupted install; trying again", "error", err)
 	}
-	n.look(ctx, true)
+	n.inspect(ctx, true)
 	n.publish()
 	n.listRing(ctx)
 	if n.folder.Identity() == nil {
 		if err := n.join(ctx); err != nil || n.folder.Identity() == nil {
 			return err
 		}
-		n.look(ctx, true) // findings depend on the node's identity
+		n.inspect(ctx, true) // findings depend on the node's identity
 	}
 	n.client = connection.New(connection.Options{Controllers: n.o.Config.Controllers, TLS: connection.IdentityTLS(n.folder.Identity, n.now),
 		Handler: n, Clock: n.o.Clock, Dialer: n.o.Dialer, Jitter: n.o.Jitter, Logger: n.log, Hopeless: n.expired,
@@ -357,7 +357,7 @@ func (n *Node) Finish() {
 // step inspects the node and runs at most one action for each store. It returns when to call it again.
 func (n *Node) step(ctx context.Context) time.Time {
 	// A restart of Cassandra ends a password change, and only a full look sees the new process.
-	n.look(ctx, n.inst == nil || n.changed() || len(n.passwords) > 0 || n.o.Clock.Since(n.looked) >= fullLook)
+	n.inspect(ctx, n.inst == nil || n.changed() || len(n.passwords) > 0 || n.o.Clock.Since(n.inspected) >= fullInspection)
 	n.flush(ctx)
 	n.adoptRoots()
 	n.saveServedRoots()
@@ -378,7 +378,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 			err := n.do(ctx, s, a)
 			n.after(s.Name, a, err)
 			acted = true
-			n.look(ctx, true)
+			n.inspect(ctx, true)
 			n.sendFacts()
 			n.noteNext(s.Name)
 			n.publish()
@@ -422,12 +422,12 @@ func (n *Node) pause(ctx context.Context, again time.Time) {
 	case <-n.wake:
 	case <-n.watch.C():
 		n.pace = firstTick
-		n.looked = time.Time{}
+		n.inspected = time.Time{}
 	}
 }
 
-// look refreshes what is cheap to read. If full is set, it also rereads the stores and cassandra.yaml.
-func (n *Node) look(ctx context.Context, full bool) {
+// inspect refreshes what is cheap to read. If full is set, it also rereads the stores and cassandra.yaml.
+func (n *Node) inspect(ctx context.Context, full bool) {
 	if full {
 		n.instJVM = n.currentJVM()
 		inst, findings, err := n.o.Read()
@@ -440,13 +440,13 @@ func (n *Node) look(ctx context.Context, full bool) {
 			n.log.Warn("failed to read cassandra.yaml", "error", err)
 			n.inst, n.stores = nil, nil
 		} else {
-			inst.UseCompany(n.companyFile())
+			inst.UseExternalCA(n.externalCAFile())
 			inst.LinkSources = n.linkSources(inst)
 			n.resolveSeeds(ctx, inst)
 			n.followManifest(ctx, inst)
 			n.log.Debug("cassandra.yaml read", "findings", len(findings))
 		}
-		n.looked = n.o.Clock.Now()
+		n.inspected = n.o.Clock.Now()
 	}
 	n.watchClock()
 	if n.inst == nil {
@@ -457,14 +457,14 @@ func (n *Node) look(ctx context.Context, full bool) {
 	n.presence = n.o.Detect(ctx, n.inst)
 	if was != n.presence {
 		if !full {
-			n.look(ctx, true) // Cassandra started or stopped: reread its command line
+			n.inspect(ctx, true) // Cassandra started or stopped: reread its command line
 		}
 		n.pace = firstTick
 		n.ringMoved()
 		n.healthSoon()
 	}
 	if !full && n.presence.Down() && n.processAppeared() {
-		n.look(ctx, true)
+		n.inspect(ctx, true)
 		n.pace = firstTick
 	}
 	if full {

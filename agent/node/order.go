@@ -23,7 +23,7 @@ import (
 // minOrderedLife is the least remaining lifetime with which the certificate of another CA is installed.
 const minOrderedLife = 10 * time.Minute
 
-func (n *Node) companyFile() externalca.File { return externalca.In(n.folder.Dir()) }
+func (n *Node) externalCAFile() externalca.File { return externalca.In(n.folder.Dir()) }
 
 // saveServedRoots keeps the target's roots of other CAs, so that the agent can verify its CQL port without a controller.
 func (n *Node) saveServedRoots() {
@@ -31,10 +31,10 @@ func (n *Node) saveServedRoots() {
 	roots := n.target.GetServedRoots()
 	n.mu.Unlock()
 
-	err := n.companyFile().AddRoots(roots)
+	err := n.externalCAFile().AddRoots(roots)
 	if errors.Is(err, externalca.ErrDamaged) {
 		n.log.Error("the keys of open orders are lost; the agent sets their file aside, and orders again", "error", err)
-		err = cmp.Or(n.companyFile().SetAside(), n.companyFile().AddRoots(roots))
+		err = cmp.Or(n.externalCAFile().SetAside(), n.externalCAFile().AddRoots(roots))
 	}
 	if err != nil {
 		n.log.Error("failed to save the roots of the CQL port's CA", "error", err)
@@ -48,7 +48,7 @@ func (n *Node) hasLostClient(s *cassandra.Store) bool {
 		return false
 	}
 
-	has, err := n.companyFile().HasClient()
+	has, err := n.externalCAFile().HasClient()
 	return !has && err == nil // saveServedRoots logs the error
 }
 
@@ -64,7 +64,7 @@ func (n *Node) awaitsCQL(s *cassandra.Store) bool {
 
 // orderedKey returns the key with this SHA-256 from the state folder or the keystore, or nil.
 func (n *Node) orderedKey(s *cassandra.Store, sum []byte) (crypto.Signer, error) {
-	if key, err := n.companyFile().Key(sum); key != nil || err != nil {
+	if key, err := n.externalCAFile().Key(sum); key != nil || err != nil {
 		return key, err
 	}
 
@@ -104,7 +104,7 @@ func (n *Node) order(ctx context.Context, s *cassandra.Store) error {
 		return fault.New(fault.Stale, "no-target", "the target went away")
 	}
 
-	key, err := n.companyFile().KeyFor(g.Ticket, s.KeyAlgorithm(algorithm.Key(g.KeyAlgorithm)))
+	key, err := n.externalCAFile().KeyFor(g.Ticket, s.KeyAlgorithm(algorithm.Key(g.KeyAlgorithm)))
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func orderRequest(key crypto.Signer, g *agentv1.Signing) ([]byte, error) {
 // useOrdered makes the plan install the target's certificate of another CA. CSM's certificate becomes the agent's client
 // certificate, because no port accepts the other one.
 func (n *Node) useOrdered(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, p *install.Plan) error {
-	if s.Company == "" {
+	if s.ExternalCA == "" {
 		return fault.New(fault.Refused, "store-shared", "store %s also serves the internode port, so no other CA may sign for it", s.Name).
 			Do("run `csm cluster secure`")
 	}
@@ -159,7 +159,7 @@ func (n *Node) useOrdered(ctx context.Context, s *cassandra.Store, t *agentv1.St
 	if err := n.issue(ctx, s, t, p); err != nil {
 		return err
 	}
-	if err := s.Company.AddClient(p.Key, p.Chain); err != nil {
+	if err := s.ExternalCA.AddClient(p.Key, p.Chain); err != nil {
 		return err
 	}
 

@@ -143,13 +143,13 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 	if foreign || inst != nil && inst.PeerTrust() != nodeconfig.NoPeerCA { // the ring may use another CA, so trust what this node's Cassandra trusts
 		q.Roots = append(q.Roots, install.Trusted(storeFor(inst, t.GetPort().GetKind()))...)
 	}
-	var companyRoots []*x509.Certificate
+	var externalRoots []*x509.Certificate
 	if q.Kind == agentv1.PortKind_PORT_KIND_CQL {
-		companyRoots = n.companyFile().Roots()
+		externalRoots = n.externalCAFile().Roots()
 	}
-	q.Roots = append(q.Roots, companyRoots...)
+	q.Roots = append(q.Roots, externalRoots...)
 	r := n.probeAt(ctx, q, addressesOf(t, inst))
-	if knowsIssuer := !foreign && len(companyRoots) > 0; !knowsIssuer && isForClientsToJudge(q, r) {
+	if knowsIssuer := !foreign && len(externalRoots) > 0; !knowsIssuer && isForClientsToJudge(q, r) {
 		r.Untrusted = ""
 	}
 	p.Verdict, p.Detail, p.Took = r.Verdict, clip.Bytes(r.Detail, 1024), durationpb.New(r.Took)

@@ -297,7 +297,7 @@ func (s Services) push() feature.Feature {
 // agentAddresses returns the agent ports of all controllers, sorted.
 func (s Services) agentAddresses() []string {
 	all := []string{s.Config.AgentsAddress()}
-	for _, d := range s.Quorum.Doors() {
+	for _, d := range s.Quorum.AgentEndpoints() {
 		all = append(all, d.Address)
 	}
 	slices.Sort(all)

@@ -71,7 +71,7 @@ func (s *server) serve(stop, serving context.Context, ready func()) error {
 		}
 	}
 	s.node.ServePeers(peers...)
-	lost := s.Simulator.Door // in a drill that loses this controller, its clients lose it too, but its metrics stay
+	lost := s.Simulator.Listener // in a drill that loses this controller, its clients lose it too, but its metrics stay
 	for i, l := range open {
 		open[i].Serve = func(port net.Listener) error { return l.Serve(lost(proxied(l.Key).Listener(port))) }
 	}

@@ -140,7 +140,7 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 	s.Issuance.Report(b.Logger)
 	s.Router = &routing.Router{Controller: name, Region: region, Store: store, Quorum: quorum, Unsealed: s.Keyring.Unsealed}
 	s.Env = feature.Env{Controller: name, Region: region, SystemID: b.Installation.SystemID, DataDir: b.Config.DataDir, IsTrial: b.Config.IsTrial,
-		Store: store, Log: s.Log, Quorum: quorum, WhileOnDuty: s.Router.WhileOnDuty, Clock: b.Clock, Logger: b.Logger,
+		Store: store, Log: s.Log, Quorum: quorum, WhileAssigned: s.Router.WhileAssigned, Clock: b.Clock, Logger: b.Logger,
 		Jobs:   jobs.New(jobs.Options{Controller: name, Store: store, Log: s.Log, Clock: b.Clock, Logger: b.Logger, Serves: s.Router.Serves}),
 		Events: events.NewRecorder(audit.WithoutSecrets(s.Sealing.Events(state.AppendEvents(quorum))), b.Clock, b.Logger)}
 	s.Env.Panicked = &feature.Panicked{}

@@ -14,7 +14,7 @@ import (
 func Reading(c config.Config, in config.Instance) cassandra.Options {
 	o := in.ReadOptions()
 	last, _, _ := ReadStatus(c.Folder(in)) // there is no status before the first run
-	o.LastWorkDir, o.Identity, o.Company = last.WorkDir, last.NodeIdentity, externalca.In(c.Folder(in))
+	o.LastWorkDir, o.Identity, o.ExternalCA = last.WorkDir, last.NodeIdentity, externalca.In(c.Folder(in))
 	return o
 }
 

@@ -32,7 +32,7 @@ type Held struct {
 
 // Asked identifies a health request to the agents of a cluster.
 type Asked struct {
-	Look uint64 `json:"look" doc:"answers to this question carry at least this number"`
+	HealthSeq uint64 `json:"look" doc:"answers to this question carry at least this number"`
 }
 
 func (s *api) healthRoutes() {
@@ -60,7 +60,7 @@ func (s *api) healthRoutes() {
 		}) (*rest.Body[RingHealth], error) {
 			h, err := s.Fleet.Health(ctx, in.Name())
 			out := RingHealth{Name: in.Name(), RingHealth: h, Held: []Held{}}
-			weighed := h.Weigh(ring.Need{Look: h.Look, NoRepairs: true}) // scripts ask this before restarts of their own
+			weighed := h.Weigh(ring.Need{HealthSeq: h.HealthSeq, NoRepairs: true}) // scripts ask this before restarts of their own
 			for _, m := range h.Members {
 				if why := weighed.Holds(m.Node); m.Node != "" && len(why) > 0 {
 					for i, x := range why {
@@ -81,7 +81,7 @@ func (s *api) healthRoutes() {
 			if _, err := s.Fleet.GetCluster(ctx, in.Name()); err != nil {
 				return &rest.Body[Asked]{}, err
 			}
-			look, err := s.Fleet.AskHealth(ctx, in.Name(), rest.Actor(ctx))
-			return &rest.Body[Asked]{Body: Asked{look}}, err
+			seq, err := s.Fleet.AskHealth(ctx, in.Name(), rest.Actor(ctx))
+			return &rest.Body[Asked]{Body: Asked{seq}}, err
 		})
 }

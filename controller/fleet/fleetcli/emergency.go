@@ -91,9 +91,9 @@ func byExpiry(a, b api.Node) int {
 }
 
 // healthFacts returns what the API shows of a node, and the first obstacle that the controller has found.
-func healthFacts(n api.Node) (facts nodehealth.Node, obstacle nodehealth.Obstacle) {
+func healthFacts(n api.Node) (facts nodehealth.Facts, obstacle nodehealth.Obstacle) {
 	a := n.Agent
-	facts = nodehealth.Node{Name: n.Name, State: n.State, StateReason: n.StateReason,
+	facts = nodehealth.Facts{Name: n.Name, State: n.State, StateReason: n.StateReason,
 		Agent: nodehealth.Agent{Version: a.Version, Mode: a.Mode, Hold: a.Hold, Connected: a.Connected, Pushed: a.Pushed,
 			Transition: a.TransitionTime}}
 	for _, s := range n.Stores {

@@ -71,10 +71,10 @@ func RefreshClients(s *cli.Session, cluster string) {
 	}
 }
 
-func awaitAnswers(s *cli.Session, cluster string, look int, limit time.Duration) (api.RingHealth, json.RawMessage, error) {
+func awaitAnswers(s *cli.Session, cluster string, seq int, limit time.Duration) (api.RingHealth, json.RawMessage, error) {
 	for end := time.Now().Add(limit); ; {
 		v, raw, err := cli.Get(s, op.CheckClusterHealth(cluster))
-		if err != nil || allAnswered(v, look) {
+		if err != nil || allAnswered(v, seq) {
 			return v, raw, err
 		}
 		if time.Now().After(end) || cli.Pause(s.Cmd.Context(), 500*time.Millisecond) != nil {
@@ -89,9 +89,9 @@ var RefreshFor = 15 * time.Second
 // askFor is how long answers are waited for: a look takes a minute at most where members have just died.
 const askFor = 75 * time.Second
 
-func allAnswered(v api.RingHealth, look int) bool {
+func allAnswered(v api.RingHealth, seq int) bool {
 	for _, m := range v.Members {
-		if m.Node != "" && m.Look < look {
+		if m.Node != "" && m.Look < seq {
 			return false
 		}
 	}

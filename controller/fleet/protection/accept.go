@@ -59,7 +59,7 @@ func (c Cluster) Acceptance(number int) (_ *clusterv1.AcceptPort, reports []stri
 		if int(g.number) != number || g.IsSettled() {
 			continue
 		}
-		if g.nodes[0].isJMXDoor(g.port) && slices.Contains(c.Required(), nodeconfig.JMXClosed) {
+		if g.nodes[0].isCoveredByJMX(g.port) && slices.Contains(c.Required(), nodeconfig.JMXClosed) {
 			return nil, nil, fault.New(fault.Refused, "protection-required", "port %d is the JMX that the protection jmx requires closed", number).
 				Do("run `csm protection lower %s --protection jmx --reason ...` first", id)
 		}

@@ -12,7 +12,7 @@ var backupsLockedOut = health.Define(health.Kind{Type: "backups-locked-out", Sco
 	Check: health.CheckCassandra, Doc: "Medusa lacks the TLS settings or the login to JMX that its secured node demands."})
 
 // lockedOutBackups reports only what medusa.ini plainly lacks, because Medusa also works with a certificate and a role of the operator's.
-func (n Node) lockedOutBackups(required []string) []health.Condition {
+func (n Report) lockedOutBackups(required []string) []health.Condition {
 	medusa := n.Facts.GetDoors().GetMedusa()
 	if !medusa.GetIsRead() {
 		return nil

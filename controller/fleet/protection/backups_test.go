@@ -25,7 +25,7 @@ func TestAMedusaThatCannotReachItsNodeIsReported(t *testing.T) {
 		"no login to JMX":   {&agentv1.MedusaFacts{IsRead: true, HasTls: true}, both, "its backups are empty"},
 		"all that it needs": {&agentv1.MedusaFacts{IsRead: true, HasTls: true, HasJmxLogin: true}, both, ""},
 	} {
-		n := Node{Name: "tenants/t/clusters/prod/nodes/n1", Facts: &agentv1.MigrationFacts{Doors: &agentv1.DoorFacts{Medusa: c.medusa}}}
+		n := Report{Name: "tenants/t/clusters/prod/nodes/n1", Facts: &agentv1.MigrationFacts{Doors: &agentv1.DoorFacts{Medusa: c.medusa}}}
 
 		got := ""
 		for _, x := range n.lockedOutBackups(c.required) {

@@ -25,15 +25,15 @@ type Cluster struct {
 	Name     string
 	Declared Declared
 	// Nodes have an agent. A released cluster has none.
-	Nodes []Node
+	Nodes []Report
 	Now   time.Time
 
 	// isBefore13 is true until state.Release13 is in force. Only ReadCluster sets it.
 	isBefore13 bool
 }
 
-// Node is what an agent last reported.
-type Node struct {
+// Report is what an agent last reported.
+type Report struct {
 	Name               string
 	Connected, Running bool
 	Facts              *agentv1.MigrationFacts
@@ -64,11 +64,11 @@ func ReadCluster(ctx context.Context, q state.Querier, name string, now time.Tim
 		return c, err
 	}
 
-	nodes, err := storeupdate.Standings(ctx, q, name, now)
+	nodes, err := storeupdate.NodeStatuses(ctx, q, name, now)
 	if err != nil {
 		return c, fmt.Errorf("read the nodes of %s: %w", name, err)
 	}
-	nodes = slices.DeleteFunc(nodes, func(n storeupdate.Standing) bool { return n.Incarnation == 0 || n.Agent == fleetdb.Revoked })
+	nodes = slices.DeleteFunc(nodes, func(n storeupdate.NodeStatus) bool { return n.Incarnation == 0 || n.Agent == fleetdb.Revoked })
 
 	c.Nodes = NewCluster(name, c.Declared, nodesOf(nodes), now).Nodes
 	return c, nil
@@ -82,24 +82,24 @@ func (c Cluster) Available(names []string) []string {
 	return names
 }
 
-func nodesOf(standings []storeupdate.Standing) (nodes []*Node) {
+func nodesOf(standings []storeupdate.NodeStatus) (nodes []*Report) {
 	for _, n := range standings {
-		nodes = append(nodes, &Node{Name: n.Node, Connected: n.Connected, Running: n.Running, Facts: n.Migration, Version: n.Version,
+		nodes = append(nodes, &Report{Name: n.Node, Connected: n.Connected, Running: n.Running, Facts: n.Migration, Version: n.Version,
 			Datacenter: n.Datacenter})
 	}
 	return nodes
 }
 
 // NewCluster sorts nodes and copies them into a cluster.
-func NewCluster(name string, d Declared, nodes []*Node, now time.Time) Cluster {
-	slices.SortFunc(nodes, func(a, b *Node) int { return strings.Compare(a.Name, b.Name) })
+func NewCluster(name string, d Declared, nodes []*Report, now time.Time) Cluster {
+	slices.SortFunc(nodes, func(a, b *Report) int { return strings.Compare(a.Name, b.Name) })
 
 	counts := map[string]int{}
 	for _, n := range nodes {
 		counts[n.Datacenter]++
 	}
 
-	c := Cluster{Name: name, Declared: d, Now: now, Nodes: slices.Grow([]Node(nil), len(nodes))}
+	c := Cluster{Name: name, Declared: d, Now: now, Nodes: slices.Grow([]Report(nil), len(nodes))}
 	for _, n := range nodes {
 		own := *n
 		own.DatacenterSize = counts[n.Datacenter]
@@ -112,7 +112,7 @@ func NewCluster(name string, d Declared, nodes []*Node, now time.Time) Cluster {
 }
 
 // HasDeclaration reports whether the agent knows of required protections.
-func (n *Node) HasDeclaration() bool { return len(n.Facts.GetGuard().GetRequired()) > 0 }
+func (n *Report) HasDeclaration() bool { return len(n.Facts.GetGuard().GetRequired()) > 0 }
 
 // Required returns the declared protections, and those that a restore has lost.
 func (c Cluster) Required() []string {
@@ -154,13 +154,13 @@ func (c Cluster) strongest() (best nodeconfig.Settings) {
 
 // HasLost reports whether any node was last seen without a protection.
 func (c Cluster) HasLost(name string) bool {
-	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.lacks(name) })
+	return slices.ContainsFunc(c.Nodes, func(n Report) bool { return n.lacks(name) })
 }
 
-func (n Node) id() string { return resource.Last(n.Name) }
+func (n Report) id() string { return resource.Last(n.Name) }
 
 // laterList returns the agent's own list if it is newer than the declaration, as after a restore.
-func (n Node) laterList(d Declared) []string {
+func (n Report) laterList(d Declared) []string {
 	if g := n.Facts.GetGuard(); g != nil && g.DeclareTime.AsTime().UnixMilli() > d.Time {
 		return g.Required
 	}
@@ -168,10 +168,10 @@ func (n Node) laterList(d Declared) []string {
 }
 
 // usual has the values of `csm cluster secure`. They stand in for a model that a restore has lost.
-var usual = nodeconfig.Secured(Doors...).WithoutAddedOptions()
+var usual = nodeconfig.Secured(Conditional...).WithoutAddedOptions()
 
 // obeys returns the protections that the node must have, and their values.
-func (n Node) obeys(d Declared) (required []string, model nodeconfig.Settings) {
+func (n Report) obeys(d Declared) (required []string, model nodeconfig.Settings) {
 	if later := n.laterList(d); len(later) > 0 {
 		return Effective(later), usual
 	}
@@ -182,14 +182,14 @@ func (n Node) obeys(d Declared) (required []string, model nodeconfig.Settings) {
 }
 
 // running returns nil if Cassandra is stopped or its settings are unknown.
-func (n Node) running() *nodeconfig.Settings {
+func (n Report) running() *nodeconfig.Settings {
 	if !n.Running {
 		return nil
 	}
 	return nodeconfig.FromProto(n.Facts.GetRunning())
 }
 
-func (n Node) proof(name string) *agentv1.ProtectionProof {
+func (n Report) proof(name string) *agentv1.ProtectionProof {
 	for _, p := range n.Facts.GetProofs().GetProofs() {
 		if p.Name == name && n.Running {
 			return p
@@ -200,20 +200,20 @@ func (n Node) proof(name string) *agentv1.ProtectionProof {
 
 // has reports whether the running node had a protection at its last report. An attempt outweighs the settings, because nodetool
 // can turn the audit log on and off.
-func (n Node) has(name string) (has, known bool) {
+func (n Report) has(name string) (has, known bool) {
 	if n.isExempt(name) {
 		return true, true
 	}
 	if result := n.proof(name).GetResult(); result != agentv1.ProtectionResult_PROTECTION_RESULT_UNSPECIFIED {
 		return result == agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, true
 	}
-	if n.Running && n.door(name).GetClosed() { // perhaps by the operator's own settings
+	if n.Running && n.reported(name).GetClosed() { // perhaps by the operator's own settings
 		return true, true
 	}
 	if name == nodeconfig.PostQuantum && n.cannotBeHybrid() {
 		return false, true
 	}
-	if n.door(name) == nil && slices.Contains(Doors, name) {
+	if n.reported(name) == nil && slices.Contains(Conditional, name) {
 		return false, false
 	}
 	if s := n.running(); s != nil {
@@ -222,18 +222,18 @@ func (n Node) has(name string) (has, known bool) {
 	return false, false
 }
 
-func (n Node) lacks(name string) bool {
+func (n Report) lacks(name string) bool {
 	has, known := n.has(name)
 	return known && !has
 }
 
-// canTry recognises an agent that knows the extras by a door that came with them.
-func (n Node) canTry(name string) bool {
-	return !slices.Contains(extras, name) || n.door(nodeconfig.Endpoints) != nil
+// canTry recognises an agent that knows the extras by a protection that came with them.
+func (n Report) canTry(name string) bool {
+	return !slices.Contains(extras, name) || n.reported(nodeconfig.Endpoints) != nil
 }
 
 // whyUntested returns "" if a recent attempt has a result.
-func (n Node) whyUntested(name string, now time.Time) string {
+func (n Report) whyUntested(name string, now time.Time) string {
 	switch p := n.proof(name); {
 	case !n.Connected:
 		return "its agent is not connected"
@@ -252,7 +252,7 @@ func (n Node) whyUntested(name string, now time.Time) string {
 }
 
 // weakerKeys returns the changes that would give the node's cassandra.yaml the required protections.
-func (n Node) weakerKeys(required []string, model nodeconfig.Settings) []nodeconfig.KeyChange {
+func (n Report) weakerKeys(required []string, model nodeconfig.Settings) []nodeconfig.KeyChange {
 	file := nodeconfig.FromProto(n.Facts.GetFile())
 	if file == nil {
 		return nil

@@ -47,7 +47,7 @@ func (c Cluster) Conditions() (out []health.Condition) {
 	}
 
 	// The role is shared by all nodes, so it is one problem.
-	accepts := func(n Node) bool { return n.lacks(nodeconfig.NoDefaultPassword) }
+	accepts := func(n Report) bool { return n.lacks(nodeconfig.NoDefaultPassword) }
 	if i := slices.IndexFunc(c.Nodes, accepts); i >= 0 && slices.Contains(required, nodeconfig.NoDefaultPassword) {
 		out = append(out, defaultPasswordBack.On(c.Name, "%s accepts the default password of the role cassandra", c.Nodes[i].id()).
 			Fix("retire the role with {}; with another authenticator, change its password there", "csm cluster secure "+id).
@@ -57,7 +57,7 @@ func (c Cluster) Conditions() (out []health.Condition) {
 }
 
 // Conditions returns where one node differs from what its cluster has declared.
-func (n Node) Conditions(d Declared, now time.Time) []health.Condition {
+func (n Report) Conditions(d Declared, now time.Time) []health.Condition {
 	required, model := n.obeys(d)
 	if len(required) == 0 {
 		return n.portConditions(d, nil)
@@ -66,9 +66,9 @@ func (n Node) Conditions(d Declared, now time.Time) []health.Condition {
 		n.lockedOutBackups(required))
 }
 
-func (n Node) clusterID() string { return resource.Segment(n.Name, "clusters") }
+func (n Report) clusterID() string { return resource.Segment(n.Name, "clusters") }
 
-func (n Node) losses(required []string) []health.Condition {
+func (n Report) losses(required []string) []health.Condition {
 	var lost, texts []string
 	for _, r := range rules {
 		if slices.Contains(required, r.Name) && r.Name != nodeconfig.NoDefaultPassword && n.lacks(r.Name) {
@@ -90,7 +90,7 @@ func (n Node) losses(required []string) []health.Condition {
 		lower := "csm protection lower " + n.clusterID() + " --protection post-quantum --reason ..."
 		return []health.Condition{c.Fix(why+". To do without this protection, run {}", lower)}
 	}
-	if why := n.door(nodeconfig.JMXClosed).GetObstacle(); why != "" && slices.Equal(lost, []string{nodeconfig.JMXClosed}) {
+	if why := n.reported(nodeconfig.JMXClosed).GetObstacle(); why != "" && slices.Equal(lost, []string{nodeconfig.JMXClosed}) {
 		return []health.Condition{c.Do(why + "; then restart Cassandra")}
 	}
 	if n.settingsClaim(lost) {
@@ -105,19 +105,19 @@ func (n Node) losses(required []string) []health.Condition {
 }
 
 // withPatchRemedy is for a pod, whose files CSM cannot repair.
-func (n Node) withPatchRemedy(c health.Condition) health.Condition {
+func (n Report) withPatchRemedy(c health.Condition) health.Condition {
 	return c.Fix("its manifest lacks the settings; {} writes a patch with them",
 		"csm protection export "+n.clusterID()+" --manifest FILE --out-dir patches")
 }
 
 // settingsClaim reports whether both the file and the running settings have these protections. A migration then finds nothing to do.
-func (n Node) settingsClaim(names []string) bool {
+func (n Report) settingsClaim(names []string) bool {
 	running, file := n.running(), nodeconfig.FromProto(n.Facts.GetFile())
 	return running != nil && file != nil && len(without(names, running.Protections()))+len(without(names, file.Protections())) == 0
 }
 
 // describeChange says what must change in cassandra.yaml. The agent knows if another option than the key itself is the cause.
-func (n Node) describeChange(c nodeconfig.KeyChange) string {
+func (n Report) describeChange(c nodeconfig.KeyChange) string {
 	for _, o := range n.Facts.GetDoors().GetOverrides() {
 		if o.Key == c.Path() {
 			return o.Change
@@ -126,7 +126,7 @@ func (n Node) describeChange(c nodeconfig.KeyChange) string {
 	return c.Path() + " must be " + c.To
 }
 
-func (n Node) fileProblems(required []string, model nodeconfig.Settings, now time.Time) []health.Condition {
+func (n Report) fileProblems(required []string, model nodeconfig.Settings, now time.Time) []health.Condition {
 	guard, changes := n.Facts.GetGuard(), n.weakerKeys(required, model)
 	export := "csm protection export " + n.clusterID() + " --out-dir vars"
 
@@ -173,25 +173,25 @@ func (n Node) fileProblems(required []string, model nodeconfig.Settings, now tim
 
 // onlyOpensOwnJMX reports whether the one weakness of the files is an option that CSM's line for JMX cannot undo. The port has its own
 // condition, and a repair would not end it.
-func (n Node) onlyOpensOwnJMX(changes []nodeconfig.KeyChange) bool {
+func (n Report) onlyOpensOwnJMX(changes []nodeconfig.KeyChange) bool {
 	if len(changes) != 1 || changes[0].Section != nodeconfig.EnvFile || changes[0].Key != nodeconfig.JMXClosed {
 		return false
 	}
 
-	runsOpen := n.lacks(nodeconfig.JMXClosed) && n.door(nodeconfig.JMXClosed).GetObstacle() != ""
+	runsOpen := n.lacks(nodeconfig.JMXClosed) && n.reported(nodeconfig.JMXClosed).GetObstacle() != ""
 	wouldOpen := func(p port) bool { return p.Service == listener.JMX && p.file == nodeconfig.EnvFile }
 	return runsOpen || slices.ContainsFunc(n.ports(), wouldOpen)
 }
 
-func (n Node) hasUnknownFile() bool { return n.Facts != nil && n.Facts.File == nil }
+func (n Report) hasUnknownFile() bool { return n.Facts != nil && n.Facts.File == nil }
 
 // isBeingPrepared reports whether a new node's agent has yet to learn the protections. Until then it cannot write them.
-func (n Node) isBeingPrepared() bool {
+func (n Report) isBeingPrepared() bool {
 	return !n.Running && n.Facts.GetProofs() != nil && n.Facts.GetGuard() == nil
 }
 
 // untested leaves out the nodes that are stopped, starting or unreachable. They have conditions of their own.
-func (n Node) untested(required []string, now time.Time) []health.Condition {
+func (n Report) untested(required []string, now time.Time) []health.Condition {
 	if !n.Connected || !n.Running {
 		return nil
 	}

@@ -37,7 +37,7 @@ func (c Cluster) Losses(earlier map[string][]string) map[string][]string {
 const PortsClosed = "closed-ports"
 
 // hasLostPorts keeps an earlier loss while the node's ports are unknown.
-func (c Cluster) hasLostPorts(n Node, required []string, earlier bool) bool {
+func (c Cluster) hasLostPorts(n Report, required []string, earlier bool) bool {
 	isOpened := func(p port) bool { return n.kindOf(p, required) == portOpened && c.Declared.acceptance(p) == nil }
 	if slices.ContainsFunc(n.ports(), isOpened) {
 		return true
@@ -50,7 +50,7 @@ func (c Cluster) hasLostPorts(n Node, required []string, earlier bool) bool {
 
 // isShownClosed reports whether any node has a protection that all share, so that a stopped one need not show it.
 func (c Cluster) isShownClosed(owner, name string) bool {
-	return owner == c.Name && slices.ContainsFunc(c.Nodes, func(n Node) bool {
+	return owner == c.Name && slices.ContainsFunc(c.Nodes, func(n Report) bool {
 		has, _ := n.has(name)
 		return has
 	})

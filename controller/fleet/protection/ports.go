@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
-// maxPortDoors bounds the ports that are named as open doors. Each node may have a port of its own.
-const maxPortDoors = 10
+// maxOpenPorts bounds the ports that are named as open. Each node may have a port of its own.
+const maxOpenPorts = 10
 
 const orAccept = ". If you mean to keep it, run "
 
@@ -57,7 +57,7 @@ func portOf(l *agentv1.Listener) port {
 }
 
 // ports leaves out what listened before Cassandra stopped.
-func (n Node) ports() (all []port) {
+func (n Report) ports() (all []port) {
 	for _, l := range n.Facts.GetDoors().GetListeners().GetListeners() {
 		if n.Running || l.File != "" {
 			all = append(all, portOf(l))
@@ -82,13 +82,13 @@ func (p port) remedy() string {
 
 func (p port) isOpenNow() bool { return p.Access == listener.Open && p.file == "" }
 
-// isJMXDoor reports whether the protection jmx already says all about a port.
-func (n Node) isJMXDoor(p port) bool {
+// isCoveredByJMX reports whether the protection jmx already says all about a port.
+func (n Report) isCoveredByJMX(p port) bool {
 	return p.Service == listener.JMX && p.isOpenNow() && n.lacks(nodeconfig.JMXClosed)
 }
 
 // whyPortsUnknown says why a running node may have further ports, and what to do. Both are empty if its list is complete.
-func (n Node) whyPortsUnknown() (why, remedy string) {
+func (n Report) whyPortsUnknown() (why, remedy string) {
 	const inspect = "if this lasts, run `csm-agent inspect` on the node as root"
 
 	switch facts := n.Facts.GetDoors().GetListeners(); {
@@ -101,12 +101,12 @@ func (n Node) whyPortsUnknown() (why, remedy string) {
 	return "", ""
 }
 
-func (n Node) acceptCommand(p port) string {
+func (n Report) acceptCommand(p port) string {
 	return fmt.Sprintf("csm protection accept %s --port %d --reason ...", n.clusterID(), p.number)
 }
 
 // portConditions reports the ports that no operator has accepted.
-func (n Node) portConditions(d Declared, required []string) (out []health.Condition) {
+func (n Report) portConditions(d Declared, required []string) (out []health.Condition) {
 	isSecured := len(required) > 0
 	byKind := map[*health.Kind][]port{}
 	for _, p := range n.ports() {
@@ -131,7 +131,7 @@ func (n Node) portConditions(d Declared, required []string) (out []health.Condit
 }
 
 // kindOf returns nil for a port that raises no condition.
-func (n Node) kindOf(p port, required []string) *health.Kind {
+func (n Report) kindOf(p port, required []string) *health.Kind {
 	isSecured := len(required) > 0
 	switch {
 	case p.Access == listener.Unknown:
@@ -140,15 +140,15 @@ func (n Node) kindOf(p port, required []string) *health.Kind {
 		return nil
 	case p.file != "":
 		return portWouldOpen
-	case n.isJMXDoor(p) && slices.Contains(required, nodeconfig.JMXClosed): // protection-lost pages
+	case n.isCoveredByJMX(p) && slices.Contains(required, nodeconfig.JMXClosed): // protection-lost pages
 		return nil
-	case n.isJMXDoor(p) || !isSecured:
+	case n.isCoveredByJMX(p) || !isSecured:
 		return portOpen
 	}
 	return portOpened
 }
 
-func (n Node) conditionOn(kind *health.Kind, ports []port) health.Condition {
+func (n Report) conditionOn(kind *health.Kind, ports []port) health.Condition {
 	var texts, remedies []string
 	for _, p := range ports {
 		texts = append(texts, p.describe())
@@ -167,7 +167,7 @@ func (n Node) conditionOn(kind *health.Kind, ports []port) health.Condition {
 }
 
 // openJMXPorts returns the numbers of the ports that run operations of JMX without a login.
-func (n Node) openJMXPorts(d Declared) (accepted, others []uint16) {
+func (n Report) openJMXPorts(d Declared) (accepted, others []uint16) {
 	for _, p := range n.ports() {
 		switch {
 		case !p.isOpenNow() || !p.Service.IsJMX():
@@ -183,7 +183,7 @@ func (n Node) openJMXPorts(d Declared) (accepted, others []uint16) {
 // A portGroup is a port, and the nodes that report it in the same way.
 type portGroup struct {
 	port
-	nodes []Node
+	nodes []Report
 }
 
 // portGroups sorts the open ports first.
@@ -217,10 +217,10 @@ func (c Cluster) Ports() (out []ClusterPort) {
 	return out
 }
 
-// portDoors names each port that is open or unknown, also if it is accepted.
-func (c Cluster) portDoors() (out []OpenDoor) {
-	groups := slices.DeleteFunc(c.portGroups(), func(g portGroup) bool { return g.IsSettled() || g.nodes[0].isJMXDoor(g.port) })
-	for _, g := range groups[:min(len(groups), maxPortDoors)] {
+// openPorts names each port that is open or unknown, also if it is accepted.
+func (c Cluster) openPorts() (out []OpenDoor) {
+	groups := slices.DeleteFunc(c.portGroups(), func(g portGroup) bool { return g.IsSettled() || g.nodes[0].isCoveredByJMX(g.port) })
+	for _, g := range groups[:min(len(groups), maxOpenPorts)] {
 		d := OpenDoor{fmt.Sprint("port-", g.number), "on " + c.describeNodes(g.nodes) + ", " + g.describe(), g.remedy()}
 		if a := c.Declared.acceptance(g.port); a != nil {
 			d.Remedy = fmt.Sprintf("%s accepted it: %s", a.Actor, a.Reason)
@@ -229,12 +229,12 @@ func (c Cluster) portDoors() (out []OpenDoor) {
 		}
 		out = append(out, d)
 	}
-	if more := len(groups) - maxPortDoors; more > 0 {
+	if more := len(groups) - maxOpenPorts; more > 0 {
 		out = append(out, OpenDoor{"ports", fmt.Sprintf("further ports: %d", more),
 			health.Qualify(c.Name, "see `csm protection list -o json`")})
 	}
 
-	unknown := slices.DeleteFunc(slices.Clone(c.Nodes), func(n Node) bool {
+	unknown := slices.DeleteFunc(slices.Clone(c.Nodes), func(n Report) bool {
 		why, _ := n.whyPortsUnknown()
 		return why == ""
 	})
@@ -245,7 +245,7 @@ func (c Cluster) portDoors() (out []OpenDoor) {
 	return out
 }
 
-func (c Cluster) describeNodes(nodes []Node) string {
+func (c Cluster) describeNodes(nodes []Report) string {
 	if len(nodes) == 1 {
 		return nodes[0].id()
 	}

@@ -24,56 +24,60 @@ func sound() Cluster {
 			f.Proofs.Proofs = append(f.Proofs.Proofs, &agentv1.ProtectionProof{Name: name,
 				Result: agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, Time: timestamppb.New(c.Now.Add(-time.Duration(i+1) * time.Minute))})
 		}
-		c.Nodes = append(c.Nodes, Node{Name: fmt.Sprint(c.Name, "/nodes/n", i+1), Connected: true, Running: true, Facts: f})
+		c.Nodes = append(c.Nodes, Report{Name: fmt.Sprint(c.Name, "/nodes/n", i+1), Connected: true, Running: true, Facts: f})
 	}
 	return c
 }
 
-func (n Node) lose(name string) {
+func (n Report) lose(name string) {
 	n.proof(name).Result = agentv1.ProtectionResult_PROTECTION_RESULT_LOST
 }
 
 func TestEachDifferenceIsNamedWithItsRemedy(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(*Cluster, *Node)
+		change func(*Cluster, *Report)
 		want   []string
 	}{
-		"nothing": {func(*Cluster, *Node) {}, nil},
-		"logins": {func(_ *Cluster, n *Node) { n.lose("logins"); n.lose("permissions"); n.Facts.Running.Authenticator = "" },
+		"nothing": {func(*Cluster, *Report) {}, nil},
+		"logins": {func(_ *Cluster, n *Report) {
+			n.lose("logins")
+			n.lose("permissions")
+			n.Facts.Running.Authenticator = ""
+		},
 			[]string{"error n2 accepts sessions without a login; `csm cluster secure prod -T t`"}},
-		"a loss that no migration would see": {func(_ *Cluster, n *Node) { n.lose("client-tls") },
+		"a loss that no migration would see": {func(_ *Cluster, n *Report) { n.lose("client-tls") },
 			[]string{"something else overrides them; run `csm-agent inspect`"}},
-		"JMX that CSM's line cannot close": {func(_ *Cluster, n *Node) {
+		"JMX that CSM's line cannot close": {func(_ *Cluster, n *Report) {
 			n.lose("jmx")
 			n.Facts.Doors.Doors = []*agentv1.Door{{Name: "jmx", Obstacle: "remove that option"}}
 		}, []string{"error n2 accepts remote JMX without a login; remove that option; then restart Cassandra"}},
-		"the agent leaves after a loss": {func(_ *Cluster, n *Node) { n.lose("logins"); n.Connected = false },
+		"the agent leaves after a loss": {func(_ *Cluster, n *Report) { n.lose("logins"); n.Connected = false },
 			[]string{"error n2 accepts sessions"}},
-		"nodetool": {func(_ *Cluster, n *Node) { n.lose("audit-log") },
+		"nodetool": {func(_ *Cluster, n *Report) { n.lose("audit-log") },
 			[]string{"error n2 has its audit log off or filtered; run `nodetool enableauditlog`"}},
-		"a file that does not parse": {func(_ *Cluster, n *Node) { n.Facts.File = nil }, []string{"warning the agent cannot read"}},
-		"the default password on two nodes": {func(c *Cluster, n *Node) { n.lose("no-default-password"); c.Nodes[2].lose("no-default-password") },
+		"a file that does not parse": {func(_ *Cluster, n *Report) { n.Facts.File = nil }, []string{"warning the agent cannot read"}},
+		"the default password on two nodes": {func(c *Cluster, n *Report) { n.lose("no-default-password"); c.Nodes[2].lose("no-default-password") },
 			[]string{"error n2 accepts the default password"}},
-		"settings without an attempt": {func(_ *Cluster, n *Node) {
+		"settings without an attempt": {func(_ *Cluster, n *Report) {
 			n.Facts.Proofs, n.Facts.Guard, n.Facts.Running.ClientOptional = nil, nil, true
 		},
 			[]string{"error n2 accepts clients in plaintext;"}},
-		"the file of a stopped node": {func(_ *Cluster, n *Node) { n.Running, n.Facts.File.Authenticator = false, "" },
+		"the file of a stopped node": {func(_ *Cluster, n *Report) { n.Running, n.Facts.File.Authenticator = false, "" },
 			[]string{"error cassandra.yaml would weaken n2 at its next start: authenticator must be PasswordAuthenticator; `csm protection repair"}},
-		"the old cassandra-env.sh": {func(c *Cluster, _ *Node) { c.Declared.Model.JVM.GuardJMX, c.Nodes = true, c.Nodes[1:2] },
+		"the old cassandra-env.sh": {func(c *Cluster, _ *Report) { c.Declared.Model.JVM.GuardJMX, c.Nodes = true, c.Nodes[1:2] },
 			[]string{"error cassandra-env.sh would weaken n2 at its next start: CSM's line for jmx must be at the end"}},
-		"a file that belongs to a tool": {func(_ *Cluster, n *Node) { n.Facts.ManageYaml, n.Facts.File.AuditLog = false, false },
+		"a file that belongs to a tool": {func(_ *Cluster, n *Report) { n.Facts.ManageYaml, n.Facts.File.AuditLog = false, false },
 			[]string{"audit_logging_options.enabled must be true; CSM cannot repair it"}},
-		"an automatic repair": {func(c *Cluster, n *Node) { n.Facts.Guard.RepairTime = timestamppb.New(c.Now) },
+		"an automatic repair": {func(c *Cluster, n *Report) { n.Facts.Guard.RepairTime = timestamppb.New(c.Now) },
 			[]string{"warning another program weakened"}},
-		"a new node": {func(_ *Cluster, n *Node) { n.Running, n.Facts.Guard, n.Facts.File.AuditLog = false, nil, false }, nil},
-		"the report of a join, which has no helper": {func(_ *Cluster, n *Node) {
+		"a new node": {func(_ *Cluster, n *Report) { n.Running, n.Facts.Guard, n.Facts.File.AuditLog = false, nil, false }, nil},
+		"the report of a join, which has no helper": {func(_ *Cluster, n *Report) {
 			n.Running, n.Facts.Guard, n.Facts.File.AuditLog, n.Facts.ManageYaml = false, nil, false, false
 		}, nil},
-		"a restore from before the securing": {func(c *Cluster, n *Node) { c.Declared = Declared{}; n.lose("logins") },
+		"a restore from before the securing": {func(c *Cluster, n *Report) { c.Declared = Declared{}; n.lose("logins") },
 			[]string{"warning the agents keep protections", "error n2 accepts sessions"}},
-		"lowered, and the agents do not know yet": {func(c *Cluster, n *Node) { c.Declared = Declared{Time: 2000}; n.lose("logins") }, nil},
-		"one node claims a later list": {func(c *Cluster, n *Node) {
+		"lowered, and the agents do not know yet": {func(c *Cluster, n *Report) { c.Declared = Declared{Time: 2000}; n.lose("logins") }, nil},
+		"one node claims a later list": {func(c *Cluster, n *Report) {
 			c.Declared, n.Facts.Guard.DeclareTime = Declared{Time: 2000}, timestamppb.New(c.Now)
 		}, nil},
 	} {
@@ -97,14 +101,14 @@ func TestTestedNeedsARecentAttemptOnEveryNode(t *testing.T) {
 	}
 
 	for name, test := range map[string]struct {
-		change func(*Node)
+		change func(*Report)
 		state  string
 	}{
-		"unreachable": {func(n *Node) { n.Connected = false }, "unknown"},
-		"stopped":     {func(n *Node) { n.Running = false }, "unknown"},
-		"lost":        {func(n *Node) { n.lose("logins") }, "partly"},
-		"no answer":   {func(n *Node) { n.proof("logins").Result = 0 }, "on"},
-		"old":         {func(n *Node) { n.proof("logins").Time.Seconds -= 86400 }, "on"},
+		"unreachable": {func(n *Report) { n.Connected = false }, "unknown"},
+		"stopped":     {func(n *Report) { n.Running = false }, "unknown"},
+		"lost":        {func(n *Report) { n.lose("logins") }, "partly"},
+		"no answer":   {func(n *Report) { n.proof("logins").Result = 0 }, "on"},
+		"old":         {func(n *Report) { n.proof("logins").Time.Seconds -= 86400 }, "on"},
 	} {
 		c := sound()
 		test.change(&c.Nodes[1])
@@ -141,7 +145,7 @@ func TestAnExtraIsShownAndAwaitedOnlyWhereItIsRequiredAndKnown(t *testing.T) {
 		t.Error("got no endpoints among the protections of a cluster that requires it")
 	}
 
-	earlier := Node{Connected: true, Running: true, Facts: &agentv1.MigrationFacts{Proofs: &agentv1.ProtectionProofs{Prove: 1}}}
+	earlier := Report{Connected: true, Running: true, Facts: &agentv1.MigrationFacts{Proofs: &agentv1.ProtectionProofs{Prove: 1}}}
 	if earlier.owesProofs([]string{nodeconfig.Endpoints}, 1) {
 		t.Error("got a wait for an attempt that an agent of 1.2 does not know")
 	}

@@ -39,7 +39,7 @@ func (g portGroup) needs() (out []string) {
 	}
 
 	allHave := func(names []string) bool {
-		return !slices.ContainsFunc(g.nodes, func(n Node) bool { return !n.Connected || !n.hasAll(names...) })
+		return !slices.ContainsFunc(g.nodes, func(n Report) bool { return !n.Connected || !n.hasAll(names...) })
 	}
 	certificate := clientCertificate
 	if g.Service == listener.Internode {
@@ -63,7 +63,7 @@ func (g portGroup) lost(required []string) (titles []string) {
 
 	for _, r := range rules {
 		applies := slices.Contains(required, r.Name) && slices.Contains(protectionsOfPort[g.Service], r.Name)
-		if applies && slices.ContainsFunc(g.nodes, func(n Node) bool { return n.lacks(r.Name) }) {
+		if applies && slices.ContainsFunc(g.nodes, func(n Report) bool { return n.lacks(r.Name) }) {
 			titles = append(titles, r.Title)
 		}
 	}
@@ -79,7 +79,7 @@ func (g portGroup) reach() string {
 	return widestFirst[widest]
 }
 
-func (n Node) reachOf(p port) string {
+func (n Report) reachOf(p port) string {
 	switch {
 	case p.Access == listener.Open:
 		return reachAnyone
@@ -101,7 +101,7 @@ func (n Node) reachOf(p port) string {
 	return reachUnknown
 }
 
-func (n Node) reachOfInternode() string {
+func (n Report) reachOfInternode() string {
 	switch {
 	case n.lacksAny(nodeCertificate...):
 		return reachAnyone
@@ -113,7 +113,7 @@ func (n Node) reachOfInternode() string {
 	return reachUnknown
 }
 
-func (n Node) reachOfCQL() string {
+func (n Report) reachOfCQL() string {
 	switch {
 	case n.hasAll(clientCertificate...), n.hasAll(clientLogin...):
 		return reachCredentials
@@ -123,9 +123,9 @@ func (n Node) reachOfCQL() string {
 	return reachUnknown
 }
 
-func (n Node) lacksAny(names ...string) bool { return slices.ContainsFunc(names, n.lacks) }
+func (n Report) lacksAny(names ...string) bool { return slices.ContainsFunc(names, n.lacks) }
 
-func (n Node) hasAll(names ...string) bool {
+func (n Report) hasAll(names ...string) bool {
 	return !slices.ContainsFunc(names, func(name string) bool {
 		has, _ := n.has(name)
 		return !has

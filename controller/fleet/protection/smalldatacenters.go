@@ -29,7 +29,7 @@ func LoginsNeedQuorum(level, version string) bool {
 }
 
 // DatacenterSizes returns, for each node, the number of nodes in its data centre.
-func DatacenterSizes(nodes []storeupdate.Standing) map[string]int {
+func DatacenterSizes(nodes []storeupdate.NodeStatus) map[string]int {
 	sizes := map[string]int{}
 	for _, n := range NewCluster("", Declared{}, nodesOf(nodes), time.Time{}).Nodes {
 		sizes[n.Name] = n.DatacenterSize
@@ -39,7 +39,7 @@ func DatacenterSizes(nodes []storeupdate.Standing) map[string]int {
 
 // loginConditions outlasts a rollback, because the second replica of system_auth does.
 func (c Cluster) loginConditions() []health.Condition {
-	at := slices.IndexFunc(c.Nodes, func(n Node) bool {
+	at := slices.IndexFunc(c.Nodes, func(n Report) bool {
 		if !topology.IsPair(n.DatacenterSize) {
 			return false
 		}
@@ -63,12 +63,12 @@ func (c Cluster) loginConditions() []health.Condition {
 }
 
 // isToldLocalLogins reports whether TargetFor has bound the node, and its agent has answered.
-func (n Node) isToldLocalLogins() bool {
+func (n Report) isToldLocalLogins() bool {
 	return slices.Contains(n.Facts.GetGuard().GetRequired(), nodeconfig.LocalLogins)
 }
 
 // isExempt reports whether a protection of the cluster does not bind this node.
-func (n Node) isExempt(name string) bool {
+func (n Report) isExempt(name string) bool {
 	return name == nodeconfig.LocalLogins && !n.isToldLocalLogins()
 }
 
@@ -97,7 +97,7 @@ func TargetFor(ctx context.Context, q state.Querier, cluster, node string, now t
 		}
 	}
 
-	inherits := func(n Node) bool { return n.Name == node && !topology.SparesOne(n.DatacenterSize) }
+	inherits := func(n Report) bool { return n.Name == node && !topology.SparesOne(n.DatacenterSize) }
 	if !slices.ContainsFunc(c.Nodes, inherits) {
 		declared.Required, declared.Model.AuthReads = OutsideSmallDatacenters(declared.Required), ""
 	}
@@ -105,7 +105,7 @@ func TargetFor(ctx context.Context, q state.Querier, cluster, node string, now t
 }
 
 // mayGetLocalLogins is true for a node that has yet to start, and for one that has a level to keep.
-func (n Node) mayGetLocalLogins(d Declared) bool {
+func (n Report) mayGetLocalLogins(d Declared) bool {
 	if !n.Running {
 		return true
 	}
@@ -114,8 +114,8 @@ func (n Node) mayGetLocalLogins(d Declared) bool {
 	return d.Requires(nodeconfig.LocalLogins) && (hasLevel || n.isToldLocalLogins())
 }
 
-func readNode(ctx context.Context, q state.Querier, name string) (Node, error) {
-	n, instance := Node{Name: name}, &agentv1.InstanceFacts{}
+func readNode(ctx context.Context, q state.Querier, name string) (Report, error) {
+	n, instance := Report{Name: name}, &agentv1.InstanceFacts{}
 	var encoded []byte
 	if err := q.QueryRowContext(ctx, `SELECT running, instance FROM nodes WHERE name = ?`, name).Scan(&n.Running, &encoded); err != nil {
 		return n, err

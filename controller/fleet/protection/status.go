@@ -76,7 +76,7 @@ func (c Cluster) Status() ClusterProtections {
 // Protections returns the state of each protection. An extra counts only where it is required, and binds a node.
 func (c Cluster) Protections() (out []Protection) {
 	required := c.Required()
-	if !slices.ContainsFunc(c.Nodes, Node.isToldLocalLogins) {
+	if !slices.ContainsFunc(c.Nodes, Report.isToldLocalLogins) {
 		required = OutsideSmallDatacenters(required)
 	}
 
@@ -96,7 +96,7 @@ type finding struct {
 }
 
 // Prejudge makes later judgements of the node's cluster cheap. The node must not change afterwards.
-func (n *Node) Prejudge() {
+func (n *Report) Prejudge() {
 	judged := make([]finding, len(rules))
 	for i := range rules {
 		judged[i] = n.findingOn(i)
@@ -104,7 +104,7 @@ func (n *Node) Prejudge() {
 	n.judged = judged
 }
 
-func (n *Node) findingOn(ruleIndex int) (f finding) {
+func (n *Report) findingOn(ruleIndex int) (f finding) {
 	if n.judged != nil {
 		return n.judged[ruleIndex]
 	}
@@ -176,7 +176,7 @@ func (c Cluster) oldestAttempt(ruleIndex int) (oldest time.Time, untested string
 }
 
 // owesProofs reports whether an agent has yet to answer a request. Its first answer may be about the previous list.
-func (n Node) owesProofs(required []string, request uint64) bool {
+func (n Report) owesProofs(required []string, request uint64) bool {
 	if !n.Connected || !n.Running || len(required) == 0 || request == 0 {
 		return false
 	}
@@ -189,7 +189,7 @@ func (n Node) owesProofs(required []string, request uint64) bool {
 }
 
 // whyNoRepair returns "" if nothing is known to keep the agent from repairing its file.
-func (n Node) whyNoRepair() string {
+func (n Report) whyNoRepair() string {
 	switch {
 	case !n.Connected:
 		return "its agent is not connected"

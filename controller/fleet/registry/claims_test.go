@@ -413,16 +413,16 @@ func TestAStreamHeldByAControllerThatDiedIsNotConnected(t *testing.T) {
 	m := w.joined("n1")
 	c1 := &controllers{}
 	w.SetReachable(c1)
-	look := func() (registry.Node, int) {
+	read := func() (registry.Node, int) {
 		c, err := w.GetCluster(ctx, resource.Parent(m.name))
 		m.must(err)
 		return m.view(), c.Connected
 	}
-	if n, connected := look(); !n.Agent.Connected || connected != 1 {
+	if n, connected := read(); !n.Agent.Connected || connected != 1 {
 		t.Errorf("while c1 answers: %v, %d in the cluster", n.Agent.Connected, connected)
 	}
 	c1.silentSince = w.log.Clock.Now()
-	if n, connected := look(); n.Agent.Connected || connected != 0 ||
+	if n, connected := read(); n.Agent.Connected || connected != 0 ||
 		!strings.Contains(n.Why, "c1, which held the agent's stream, does not answer") {
 		t.Errorf("when c1 is gone: %v, %d in the cluster: %s", n.Agent.Connected, connected, n.Why)
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// NodeFacts holds the facts that a node's agent reported, unchanged, for reports that evaluate all of them.
-type NodeFacts struct {
+// Reported holds the facts that a node's agent reported, unchanged, for reports that evaluate all of them.
+type Reported struct {
 	Name, State, StateReason string
 	Connected                bool
 	Transition               time.Time
@@ -31,8 +31,8 @@ type NodeFacts struct {
 
 // Facts returns the facts of a cluster's nodes, sorted by name. The number of queries does not depend on the number of
 // nodes. It returns an error if the cluster does not exist. It leaves out removed nodes that have left the ring.
-func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) {
-	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]NodeFacts, error) {
+func (f *Fleet) Facts(ctx context.Context, cluster string) ([]Reported, error) {
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Reported, error) {
 		cs, err := f.readClusters(ctx, q, `c.name = ?`, 1, cluster)
 		if err != nil || len(cs) == 0 {
 			if err == nil {
@@ -69,11 +69,11 @@ func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) 
 		}
 
 		departed, err := ring.Departed(ctx, q, cluster)
-		return slices.DeleteFunc(list, func(n NodeFacts) bool { return departed[n.Name] }), err
+		return slices.DeleteFunc(list, func(n Reported) bool { return departed[n.Name] }), err
 	})
 }
 
-func scanFacts(r state.Scanner) (n NodeFacts, err error) {
+func scanFacts(r state.Scanner) (n Reported, err error) {
 	var agent, instance []byte
 	var names string
 	var transition int64

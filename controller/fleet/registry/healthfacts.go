@@ -17,9 +17,9 @@ import (
 type Obstacle = nodehealth.Obstacle
 
 // healthFacts returns what package nodehealth needs to judge the node.
-func (n Node) healthFacts() nodehealth.Node {
+func (n Node) healthFacts() nodehealth.Facts {
 	a, i := n.Agent, n.Instance
-	out := nodehealth.Node{Name: n.Name, State: n.State, StateReason: n.StateReason, Onboarded: n.lifecycle.Onboarded > 0,
+	out := nodehealth.Facts{Name: n.Name, State: n.State, StateReason: n.StateReason, Onboarded: n.lifecycle.Onboarded > 0,
 		Running: i.Running, PortsKnown: i.StoragePort > 0, HasHostID: i.HostID != "", Findings: i.Findings,
 		InPod: n.reported.GetMigration().GetDoors().GetFollowsManifest(),
 		Agent: nodehealth.Agent{Version: a.Version, Mode: a.Mode, Hold: a.Hold, Controller: a.Controller, Connected: a.Connected,

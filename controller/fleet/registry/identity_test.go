@@ -240,13 +240,13 @@ func TestAViewThatIsNotWholeOrNotFreshIsNoEvidence(t *testing.T) {
 	nodes["n3"].must(nodes["n3"].connect())
 	nodes["n1"].sees(1, 1, 2)
 	n2 := nodes["n2"]
-	for what, look := range map[string]func(){
+	for what, read := range map[string]func(){
 		"truncated":      func() { n2.look(2, 1, 2); n2.instance.Ring.Truncated = true },
 		"without itself": func() { n2.look(2, 1) },
 		"down":           func() { n2.look(2, 1, 2); n2.instance.Running = false },
 		"an error":       func() { n2.instance.Ring = &agentv1.RingView{Source: "nodetool", Error: "no JMX"} },
 	} {
-		look()
+		read()
 		n2.must(n2.connect())
 		if w.count(`SELECT count(*) FROM removals`) != 0 {
 			t.Errorf("a view that is %s was believed", what)

@@ -137,7 +137,7 @@ func (r *nodeLoader) judgeProtections(ctx context.Context, n *Node) (_ []Conditi
 		r.protections[n.Cluster] = declared
 	}
 
-	node := protection.Node{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running, Facts: n.reported.GetMigration()}
+	node := protection.Report{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running, Facts: n.reported.GetMigration()}
 	return node.Conditions(declared, r.now), nil
 }
 

@@ -68,7 +68,7 @@ func (f *Fleet) Outlines(ctx context.Context, wanted func(node string) bool) (ou
 
 // Protections returns the clusters that have or had protections, sorted by name. Like Outlines, it reads only the nodes that have changed.
 func (f *Fleet) Protections(ctx context.Context) ([]protection.Cluster, error) {
-	nodes := map[string][]*protection.Node{}
+	nodes := map[string][]*protection.Report{}
 	err := f.eachVerdict(ctx, func(_ string, v *verdict) {
 		if v.protections != nil {
 			nodes[v.cluster] = append(nodes[v.cluster], v.protections)
@@ -84,7 +84,7 @@ func (f *Fleet) Protections(ctx context.Context) ([]protection.Cluster, error) {
 			if err != nil {
 				return nil, fmt.Errorf("read the protections of %s: %w", name, err)
 			}
-			if declared.Time > 0 || slices.ContainsFunc(nodes[name], (*protection.Node).HasDeclaration) {
+			if declared.Time > 0 || slices.ContainsFunc(nodes[name], (*protection.Report).HasDeclaration) {
 				all = append(all, protection.NewCluster(name, declared, nodes[name], f.clock.Now()))
 			}
 		}

@@ -63,24 +63,24 @@ func (f *Fleet) Clients(ctx context.Context, cluster string) (ring.SeenClients, 
 
 // AskHealth asks every agent of a cluster to check its ring now, and returns the request's number. Answers to this
 // request or a later one carry at least that number.
-func AskHealth(a *state.Apply, cluster string) (look uint64, err error) {
+func AskHealth(a *state.Apply, cluster string) (seq uint64, err error) {
 	if err := fleetdb.ScopeExists(a, cluster); err != nil {
 		return 0, err
 	}
-	look, err = ring.RequestHealth(a, cluster)
+	seq, err = ring.RequestHealth(a, cluster)
 	fleetdb.SignalTarget(a, cluster)
-	return look, err
+	return seq, err
 }
 
 // AskHealth calls the function AskHealth through the replicated log.
-func (f *Fleet) AskHealth(ctx context.Context, cluster, actor string) (look uint64, err error) {
+func (f *Fleet) AskHealth(ctx context.Context, cluster, actor string) (seq uint64, err error) {
 	r, err := state.ReplyAs[*clusterv1.AskedHealth](f.propose(ctx, cluster, actor, "", &clusterv1.AskHealth{Cluster: cluster}))
 	return r.GetLook(), err
 }
 
 func applyAskHealth(a *state.Apply, c *clusterv1.AskHealth) (*clusterv1.AskedHealth, error) {
-	look, err := AskHealth(a, c.Cluster)
-	return &clusterv1.AskedHealth{Look: look}, err
+	seq, err := AskHealth(a, c.Cluster)
+	return &clusterv1.AskedHealth{Look: seq}, err
 }
 
 // HasRingView reports whether the state has the ring view that a report names.

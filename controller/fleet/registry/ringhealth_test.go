@@ -17,10 +17,10 @@ import (
 )
 
 // tells makes a node report its probes of other members and its own running operations.
-func (m *member) tells(look uint64, probes map[int]string, works ...string) {
+func (m *member) tells(seq uint64, probes map[int]string, works ...string) {
 	m.w.t.Helper()
 	m.w.log.Clock.Advance(time.Second)
-	h := &agentv1.HealthFacts{Time: timestamppb.New(m.w.log.Clock.Now()), Look: look, Source: "cql", SingleReplica: []string{"one"}}
+	h := &agentv1.HealthFacts{Time: timestamppb.New(m.w.log.Clock.Now()), Look: seq, Source: "cql", SingleReplica: []string{"one"}}
 	for n := 1; n < 10; n++ {
 		wrong, probed := probes[n]
 		if !probed {
@@ -63,25 +63,25 @@ func codesOf(rs []ring.HealthReason) (out []string) {
 func threeHealthy(t *testing.T) (*world, map[string]*member, uint64) {
 	w := newWorld(t)
 	nodes := w.ring("n1", "n2", "n3")
-	look, err := w.AskHealth(ctx, cluster, ann)
-	if err != nil || look == 0 {
-		t.Fatal(look, err)
+	seq, err := w.AskHealth(ctx, cluster, ann)
+	if err != nil || seq == 0 {
+		t.Fatal(seq, err)
 	}
 	for i, n := range []string{"n1", "n2", "n3"} {
 		nodes[n].look(i+1, 1, 2, 3)
 		probes := map[int]string{1: "", 2: "", 3: ""}
 		delete(probes, i+1)
-		nodes[n].tells(look, probes)
+		nodes[n].tells(seq, probes)
 	}
-	return w, nodes, look
+	return w, nodes, seq
 }
 
 func TestANodeMayBeTouchedWhenTwoOthersFindTheWholeRingWell(t *testing.T) {
 	t.Parallel()
-	w, _, look := threeHealthy(t)
+	w, _, seq := threeHealthy(t)
 	h := w.health()
 	for _, n := range []string{"n1", "n2", "n3"} {
-		if why := h.Weigh(ring.Need{Look: look, Probe: true}).Holds(cluster + "/nodes/" + n); len(why) > 0 {
+		if why := h.Weigh(ring.Need{HealthSeq: seq, Probe: true}).Holds(cluster + "/nodes/" + n); len(why) > 0 {
 			t.Errorf("%s is held: %v", n, why)
 		}
 	}
@@ -111,53 +111,53 @@ func TestWhatHoldsANode(t *testing.T) {
 		m.must(m.connect())
 	}
 	for name, c := range map[string]struct {
-		do   func(w *world, nodes map[string]*member, look uint64)
-		need func(look uint64) ring.Need
+		do   func(w *world, nodes map[string]*member, seq uint64)
+		need func(seq uint64) ring.Need
 		want string
 		text string
 	}{
-		"another member is down in one pair of eyes": {do: func(w *world, nodes map[string]*member, look uint64) {
+		"another member is down in one pair of eyes": {do: func(w *world, nodes map[string]*member, seq uint64) {
 			down(nodes["n2"], 3)
 		}, want: "replica-down", text: "prod/n3 is down according to prod/n2"},
-		"a member that no view of n2 holds": {do: func(w *world, nodes map[string]*member, look uint64) {
+		"a member that no view of n2 holds": {do: func(w *world, nodes map[string]*member, seq uint64) {
 			nodes["n2"].sees(2, 1, 2)
 		}, want: "member-unseen"},
-		"an unenrolled member joins": {do: func(w *world, nodes map[string]*member, look uint64) {
+		"an unenrolled member joins": {do: func(w *world, nodes map[string]*member, seq uint64) {
 			for i, n := range []string{"n1", "n2", "n3"} {
 				nodes[n].look(i+1, 1, 2, 3, 4)
 				nodes[n].instance.Ring.Members[3].State = agentv1.RingState_RING_STATE_JOINING
 				nodes[n].must(nodes[n].connect())
 			}
 		}, want: "ring-moving", text: "10.0.0.4 (not enrolled) is not normal: prod/n1 says joining"},
-		"a range cannot be read at QUORUM": {do: func(w *world, nodes map[string]*member, look uint64) {
-			nodes["n3"].tells(look, map[int]string{1: "QUORUM", 2: ""})
+		"a range cannot be read at QUORUM": {do: func(w *world, nodes map[string]*member, seq uint64) {
+			nodes["n3"].tells(seq, map[int]string{1: "QUORUM", 2: ""})
 		}, want: "quorum-failed", text: "prod/n3 at QUORUM"},
-		"a range cannot be read at LOCAL_QUORUM, of another member": {do: func(w *world, nodes map[string]*member, look uint64) {
-			nodes["n3"].tells(look, map[int]string{1: "", 2: "LOCAL_QUORUM"})
+		"a range cannot be read at LOCAL_QUORUM, of another member": {do: func(w *world, nodes map[string]*member, seq uint64) {
+			nodes["n3"].tells(seq, map[int]string{1: "", 2: "LOCAL_QUORUM"})
 		}, want: "quorum-failed", text: "a range of prod/n2"},
-		"another node streams": {do: func(w *world, nodes map[string]*member, look uint64) {
-			nodes["n2"].tells(look, map[int]string{1: "", 3: ""}, "stream")
+		"another node streams": {do: func(w *world, nodes map[string]*member, seq uint64) {
+			nodes["n2"].tells(seq, map[int]string{1: "", 3: ""}, "stream")
 		}, want: "busy", text: "prod/n2 is busy: stream of ks"},
-		"one answer is older than the question": {do: func(w *world, nodes map[string]*member, look uint64) {},
-			need: func(look uint64) ring.Need { return ring.Need{Look: look + 1} }, want: "health-unknown"},
-		"answers of long ago": {do: func(w *world, nodes map[string]*member, look uint64) {}, need: func(uint64) ring.Need {
+		"one answer is older than the question": {do: func(w *world, nodes map[string]*member, seq uint64) {},
+			need: func(seq uint64) ring.Need { return ring.Need{HealthSeq: seq + 1} }, want: "health-unknown"},
+		"answers of long ago": {do: func(w *world, nodes map[string]*member, seq uint64) {}, need: func(uint64) ring.Need {
 			return ring.Need{After: time.Now().AddDate(50, 0, 0)}
 		}, want: "health-unknown"},
-		"a witness is away": {do: func(w *world, nodes map[string]*member, look uint64) {
+		"a witness is away": {do: func(w *world, nodes map[string]*member, seq uint64) {
 			m := nodes["n2"]
 			m.must(w.Disconnected(ctx, m.uid, m.incarnation, fmt.Sprint(m.stream)))
 		}, want: "health-unknown"},
-		"no agent could read, and it is asked for": {do: func(w *world, nodes map[string]*member, look uint64) {
-			nodes["n2"].tells(look, nil)
-			nodes["n3"].tells(look, nil)
-		}, need: func(look uint64) ring.Need { return ring.Need{Look: look, Probe: true} }, want: "health-unprobed"},
+		"no agent could read, and it is asked for": {do: func(w *world, nodes map[string]*member, seq uint64) {
+			nodes["n2"].tells(seq, nil)
+			nodes["n3"].tells(seq, nil)
+		}, need: func(seq uint64) ring.Need { return ring.Need{HealthSeq: seq, Probe: true} }, want: "health-unprobed"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, nodes, look := threeHealthy(t)
-			c.do(w, nodes, look)
-			need := ring.Need{Look: look}
+			w, nodes, seq := threeHealthy(t)
+			c.do(w, nodes, seq)
+			need := ring.Need{HealthSeq: seq}
 			if c.need != nil {
-				need = c.need(look)
+				need = c.need(seq)
 			}
 			why := w.health().Weigh(need).Holds(n1)
 			if !slices.Contains(codesOf(why), c.want) {
@@ -176,17 +176,17 @@ func TestWhatHoldsANode(t *testing.T) {
 func TestWhoIsDownAndBorneNeedNotTell(t *testing.T) {
 	t.Parallel()
 	w, nodes, _ := threeHealthy(t)
-	look, err := w.AskHealth(ctx, cluster, ann)
+	seq, err := w.AskHealth(ctx, cluster, ann)
 	if err != nil {
 		t.Fatal(err)
 	}
-	nodes["n1"].tells(look, map[int]string{2: ""})
-	nodes["n2"].tells(look, map[int]string{1: ""}) // n3 stops answering
+	nodes["n1"].tells(seq, map[int]string{2: ""})
+	nodes["n2"].tells(seq, map[int]string{1: ""}) // n3 stops answering
 	h := w.health()
-	if why := h.Weigh(ring.Need{Look: look}).Holds(cluster + "/nodes/n1"); !slices.Contains(codesOf(why), "health-unknown") {
+	if why := h.Weigh(ring.Need{HealthSeq: seq}).Holds(cluster + "/nodes/n1"); !slices.Contains(codesOf(why), "health-unknown") {
 		t.Errorf("one of two others has told, and: %v", why)
 	}
-	need := ring.Need{Look: look, Without: []string{h.Members[2].HostID}}
+	need := ring.Need{HealthSeq: seq, Without: []string{h.Members[2].HostID}}
 	if why := h.Weigh(need).Holds(cluster + "/nodes/n1"); len(why) > 0 {
 		t.Errorf("the only other one that is up has told, and: %v", why)
 	}
@@ -197,12 +197,12 @@ func TestWhoIsDownAndBorneNeedNotTell(t *testing.T) {
 
 func TestWhatNobodyCouldReadHoldsNothingUnlessAskedFor(t *testing.T) {
 	t.Parallel()
-	w, nodes, look := threeHealthy(t)
+	w, nodes, seq := threeHealthy(t)
 	for _, n := range nodes {
-		n.tells(look, nil)
+		n.tells(seq, nil)
 	}
-	nodes["n2"].tells(look, map[int]string{1: "ALL"}) // one replica did not answer: gossip reports which one is down
-	if why := w.health().Weigh(ring.Need{Look: look}).Holds(cluster + "/nodes/n1"); len(why) > 0 {
+	nodes["n2"].tells(seq, map[int]string{1: "ALL"}) // one replica did not answer: gossip reports which one is down
+	if why := w.health().Weigh(ring.Need{HealthSeq: seq}).Holds(cluster + "/nodes/n1"); len(why) > 0 {
 		t.Errorf("held: %v", why)
 	}
 }
@@ -220,9 +220,9 @@ func (w *world) enrolledOnly(node string) {
 
 func TestANodeThatNeverStartedHoldsNobody(t *testing.T) {
 	t.Parallel()
-	w, _, look := threeHealthy(t)
+	w, _, seq := threeHealthy(t)
 	w.enrolledOnly("n4")
-	if why := w.health().Weigh(ring.Need{Look: look, Probe: true}).Holds(cluster + "/nodes/n1"); len(why) > 0 {
+	if why := w.health().Weigh(ring.Need{HealthSeq: seq, Probe: true}).Holds(cluster + "/nodes/n1"); len(why) > 0 {
 		t.Errorf("held: %v", why)
 	}
 	w = newWorld(t)
@@ -251,13 +251,13 @@ func TestARingOfOneHasNoOtherEyes(t *testing.T) {
 
 func TestAnAnswerCannotBeToAQuestionThatWasNotAsked(t *testing.T) {
 	t.Parallel()
-	w, nodes, look := threeHealthy(t)
-	nodes["n2"].tells(look+1000, map[int]string{1: "", 3: ""})
+	w, nodes, seq := threeHealthy(t)
+	nodes["n2"].tells(seq+1000, map[int]string{1: "", 3: ""})
 	next, err := w.AskHealth(ctx, cluster, ann)
-	if err != nil || next <= look {
+	if err != nil || next <= seq {
 		t.Fatal(next, err)
 	}
-	if why := w.health().Weigh(ring.Need{Look: next}).Holds(cluster + "/nodes/n1"); !slices.Contains(codesOf(why), "health-unknown") {
+	if why := w.health().Weigh(ring.Need{HealthSeq: next}).Holds(cluster + "/nodes/n1"); !slices.Contains(codesOf(why), "health-unknown") {
 		t.Errorf("an agent answered ahead of the question: %v", why)
 	}
 	tgt, _, err := w.Target(ctx, cluster+"/nodes/n1")
@@ -323,7 +323,7 @@ func TestANodeWithoutTokensMayBeTouched(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	nodes := w.ring("n1", "n2", "n3", "n4")
-	look, err := w.AskHealth(ctx, cluster, ann)
+	seq, err := w.AskHealth(ctx, cluster, ann)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -334,16 +334,16 @@ func TestANodeWithoutTokensMayBeTouched(t *testing.T) {
 		if name == "n4" {
 			nodes[name].instance.HostId = ""
 		}
-		nodes[name].tells(look, probes)
+		nodes[name].tells(seq, probes)
 	}
 	n := nodes["n4"]
 	for _, node := range []string{"n1", "n4"} {
-		if why := w.health().Weigh(ring.Need{Look: look, Probe: true}).Holds(cluster + "/nodes/" + node); len(why) > 0 {
+		if why := w.health().Weigh(ring.Need{HealthSeq: seq, Probe: true}).Holds(cluster + "/nodes/" + node); len(why) > 0 {
 			t.Errorf("%s is held: %v", node, why)
 		}
 	}
-	n.tells(look, nil, "stream")
-	if why := codesOf(w.health().Weigh(ring.Need{Look: look}).Holds(n.name)); !slices.Equal(why, []string{"busy"}) {
+	n.tells(seq, nil, "stream")
+	if why := codesOf(w.health().Weigh(ring.Need{HealthSeq: seq}).Holds(n.name)); !slices.Equal(why, []string{"busy"}) {
 		t.Errorf("it is at work itself: %v", why)
 	}
 }
@@ -351,7 +351,7 @@ func TestANodeWithoutTokensMayBeTouched(t *testing.T) {
 // A wave waits for health reports, so a report must wake the leader at once, not a second later.
 func TestAnAnswerToTheNewestQuestionWakesWhoWaits(t *testing.T) {
 	t.Parallel()
-	w, nodes, look := threeHealthy(t)
+	w, nodes, seq := threeHealthy(t)
 	answers := w.log.Store.Watch(ring.HealthSignal)
 	defer answers.Close()
 	woken := func() bool {
@@ -362,11 +362,11 @@ func TestAnAnswerToTheNewestQuestionWakesWhoWaits(t *testing.T) {
 			return false
 		}
 	}
-	nodes["n1"].tells(look-1, nil)
+	nodes["n1"].tells(seq-1, nil)
 	if woken() {
 		t.Error("an answer to an old question wakes")
 	}
-	nodes["n1"].tells(look, nil)
+	nodes["n1"].tells(seq, nil)
 	if !woken() {
 		t.Error("no message says of the answer")
 	}
@@ -394,17 +394,17 @@ func TestReportsLeaveOutARemovedNodeOnceItHasLeftTheRing(t *testing.T) {
 }
 
 func TestARepairHoldsNoReloadAndStaysVisible(t *testing.T) {
-	w, nodes, look := threeHealthy(t)
+	w, nodes, seq := threeHealthy(t)
 	repairing := nodes["n2"]
-	repairing.tells(look, map[int]string{1: "", 3: ""}, "repair")
+	repairing.tells(seq, map[int]string{1: "", 3: ""}, "repair")
 
 	h := w.health()
 	for _, n := range nodes {
-		if got := h.Weigh(ring.Need{Look: look}).Holds(n.name); len(got) > 0 {
+		if got := h.Weigh(ring.Need{HealthSeq: seq}).Holds(n.name); len(got) > 0 {
 			t.Errorf("%s: got %v, want nothing that holds it", n.name, got)
 		}
 	}
-	if got, want := h.RepairWith(repairing.name, look), "prod/n2 reports repair of ks"; got != want {
+	if got, want := h.RepairWith(repairing.name, seq), "prod/n2 reports repair of ks"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

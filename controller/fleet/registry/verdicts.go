@@ -49,7 +49,7 @@ type verdict struct {
 	cluster, version, agentState string
 	expiries                     []time.Time
 	// protections is nil unless the node has an agent that is expected to report.
-	protections *protection.Node
+	protections *protection.Report
 	// controller holds the agent's stream according to the state. orphaned is true if it was unreachable.
 	controller string
 	orphaned   bool
@@ -64,7 +64,7 @@ func verdictOf(n Node, now time.Time) *verdict {
 		v.version = n.Agent.Version
 	}
 	if n.expectsAgent() && n.Incarnation > 0 {
-		v.protections = &protection.Node{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running,
+		v.protections = &protection.Report{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running,
 			Facts: n.reported.GetMigration(), Version: n.Instance.Version, Datacenter: n.Instance.Datacenter}
 		v.protections.Prejudge()
 	}

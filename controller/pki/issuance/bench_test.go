@@ -16,7 +16,7 @@ func BenchmarkIssue(b *testing.B) {
 	r := w.nodeRequest(b, "x")
 	for i := 0; b.Loop(); i++ {
 		r.RequestID = fmt.Sprint(i)
-		if _, err := w.door.Issue(context.Background(), r); err != nil {
+		if _, err := w.issuance.Issue(context.Background(), r); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -11,7 +11,7 @@ func TestServicesThatShareANameHaveTheirOwnCap(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{HourlyCap: 1})
 	issue := func(dns ...string) error {
 		n := names(t, dns, nil)
-		_, err := w.door.Issue(ctx, issuance.Request{Actor: actor, Tenant: "default", Authority: w.authority, Template: "server",
+		_, err := w.issuance.Issue(ctx, issuance.Request{Actor: actor, Tenant: "default", Authority: w.authority, Template: "server",
 			CSR: csr(t, key(t, algorithm.P384), n), Names: n})
 		return err
 	}

@@ -29,7 +29,7 @@ type world struct {
 	keyring     *keyring.Keyring
 	authorities *authority.Authorities
 	ledger      *ledger.Replicated
-	door        *issuance.Issuance
+	issuance    *issuance.Issuance
 	authority   string
 }
 
@@ -54,7 +54,7 @@ func newWorld(t testing.TB, alg algorithm.Key, o issuance.Options, guards ...led
 	_, err = w.authorities.CreateIssuer(ctx, a.Name, "eu", actor)
 	must(t, err)
 	w.ledger = ledger.NewReplicated(w.log.Store, w.log.Clock)
-	w.door = issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader, o)
+	w.issuance = issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader, o)
 	return w
 }
 

@@ -21,8 +21,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
-// doorAt is the door of a controller whose clock stands elsewhere.
-func (w *world) doorAt(now time.Time, o issuance.Options) *issuance.Issuance {
+// issuanceAt is the service of a controller whose clock stands elsewhere.
+func (w *world) issuanceAt(now time.Time, o issuance.Options) *issuance.Issuance {
 	return issuance.New(w.authorities, w.log, clockwork.NewFakeClockAt(now), rand.Reader, o)
 }
 
@@ -31,7 +31,7 @@ func TestANodesCertificateHoldsExactlyWhatItShould(t *testing.T) {
 	now := w.log.Clock.Now()
 	r := w.nodeRequest(t, "a")
 	r.CSR = csr(t, key(t, algorithm.P384), certificate.Names{}) // a request without names gets the allowed ones
-	out, err := w.door.Issue(ctx, r)
+	out, err := w.issuance.Issue(ctx, r)
 	must(t, err)
 	chain, err := certificate.ParseChain(out.Chain)
 	must(t, err)
@@ -68,10 +68,10 @@ func TestAnApplicationsCertificateTakesTheNamesOfItsRequestOnlyWhenToldTo(t *tes
 	n := names(t, []string{"app.example"}, nil)
 	r := issuance.Request{RequestID: "a", Actor: actor, Tenant: "default", Authority: w.authority, Template: "application",
 		Subject: "shop", CSR: csr(t, key(t, algorithm.P384), n)}
-	_, err := w.door.Issue(ctx, r)
+	_, err := w.issuance.Issue(ctx, r)
 	wantReason(t, err, "name-not-allowed")
 	r.FromCSR = true
-	out, err := w.door.Issue(ctx, r)
+	out, err := w.issuance.Issue(ctx, r)
 	must(t, err)
 	leaf, err := certificate.Parse(out.Leaf())
 	must(t, err)
@@ -90,7 +90,7 @@ func TestNamesThatRealClustersHavePassTheLints(t *testing.T) {
 		r.Names = names(t, []string{dns}, []string{"2001:db8::1", "127.0.0.1"})
 		r.Names.URIs = []string{identity.NodeID("0123456789abcdef.csm", "default", "prod", "n1").String()}
 		r.CSR = csr(t, key(t, algorithm.P384), r.Names)
-		if _, err := w.door.Issue(ctx, r); err != nil {
+		if _, err := w.issuance.Issue(ctx, r); err != nil {
 			t.Errorf("%s: %v", dns, err)
 		}
 	}
@@ -103,7 +103,7 @@ func TestRSAKeysOf4096BitsAreCertified(t *testing.T) {
 	application := issuance.Request{Tenant: r.Tenant, Authority: r.Authority, Actor: r.Actor, CSR: r.CSR, FromCSR: true}
 	for want, r := range map[x509.KeyUsage]issuance.Request{x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment: r,
 		x509.KeyUsageDigitalSignature: application} {
-		out, err := w.door.Issue(ctx, r)
+		out, err := w.issuance.Issue(ctx, r)
 		must(t, err)
 		leaf, err := certificate.Parse(out.Leaf())
 		must(t, err)
@@ -121,7 +121,7 @@ func TestSystemIdentitiesAreIssuedByKind(t *testing.T) {
 		identity.ControllerID(td, "csm1"): both, identity.AgentID(td, "uid-1", 3): both[1:], identity.AdminID(td, "alice"): both[1:],
 	} {
 		k := key(t, algorithm.P384)
-		chain, bundle, err := w.door.IssueIdentity(ctx, id, csr(t, k, certificate.Names{}), actor, "r")
+		chain, bundle, err := w.issuance.IssueIdentity(ctx, id, csr(t, k, certificate.Names{}), actor, "r")
 		must(t, err)
 		certs, err := certificate.ParseChain(chain)
 		must(t, err)
@@ -159,18 +159,18 @@ func TestAnIdentityThatIsNotItsOwnIsRefused(t *testing.T) {
 		{identity.AdminID(td, "a/b"), plain, "bad-identity"},
 		{identity.AdminID(td, "alice"), []byte("rubbish"), "bad-csr"},
 	} {
-		_, _, err := w.door.IssueIdentity(ctx, c.id, c.csr, actor, "r")
+		_, _, err := w.issuance.IssueIdentity(ctx, c.id, c.csr, actor, "r")
 		wantReason(t, err, c.reason)
 	}
-	_, _, err := w.door.IssueIdentity(ctx, identity.AdminID(td, "alice"), plain, actor, "")
+	_, _, err := w.issuance.IssueIdentity(ctx, identity.AdminID(td, "alice"), plain, actor, "")
 	wantReason(t, err, "bad-request-id")
 }
 
 func TestRevokingSaysWhatItDoesNotDo(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
-	out, err := w.door.Issue(ctx, w.nodeRequest(t, "a"))
+	out, err := w.issuance.Issue(ctx, w.nodeRequest(t, "a"))
 	must(t, err)
-	r, err := w.door.Revoke(ctx, out.Name, ledger.Superseded, actor)
+	r, err := w.issuance.Revoke(ctx, out.Name, ledger.Superseded, actor)
 	must(t, err)
 	if r.Already || r.Reason != ledger.Superseded || !strings.Contains(r.Note, "Cassandra checks no revocation list") {
 		t.Errorf("%+v", r)
@@ -178,14 +178,14 @@ func TestRevokingSaysWhatItDoesNotDo(t *testing.T) {
 	at := r.Time
 	w.log.Clock.Advance(time.Hour)
 	for _, again := range []ledger.Reason{ledger.KeyCompromise, ledger.Superseded} {
-		if r, err = w.door.Revoke(ctx, out.Name, again, actor); err != nil || !r.Already || r.Reason != ledger.KeyCompromise ||
+		if r, err = w.issuance.Revoke(ctx, out.Name, again, actor); err != nil || !r.Already || r.Reason != ledger.KeyCompromise ||
 			!r.Time.Equal(at) {
 			t.Errorf("%s after superseded: %+v, %v", again, r, err)
 		}
 	}
-	_, err = w.door.Revoke(ctx, out.Name, 6, actor)
+	_, err = w.issuance.Revoke(ctx, out.Name, 6, actor)
 	wantReason(t, err, "bad-reason")
-	_, err = w.door.Revoke(ctx, "tenants/default/certificates/00", ledger.Unspecified, actor)
+	_, err = w.issuance.Revoke(ctx, "tenants/default/certificates/00", ledger.Unspecified, actor)
 	wantReason(t, err, "no-certificate")
 }
 
@@ -197,7 +197,7 @@ func TestManyClientsAtOnceGetOneCertificateEach(t *testing.T) {
 		wg.Go(func() {
 			r := w.nodeRequest(t, "r"+string(rune('a'+c)))
 			for range 3 { // each asks three times
-				out, err := w.door.Issue(ctx, r)
+				out, err := w.issuance.Issue(ctx, r)
 				if err != nil {
 					t.Error(err)
 					return
@@ -217,15 +217,15 @@ func TestManyClientsAtOnceGetOneCertificateEach(t *testing.T) {
 func TestARequestThatHasNoTurnIsNotSignedAndLaterHasOne(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
 	line := signqueue.New(signqueue.Options{Rate: 0.01, Clock: w.log.Clock})
-	door := issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader, issuance.Options{Turns: line})
-	_, err := door.Issue(ctx, w.nodeRequest(t, "a"))
+	service := issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader, issuance.Options{Turns: line})
+	_, err := service.Issue(ctx, w.nodeRequest(t, "a"))
 	must(t, err)
 	before := w.log.Store.Applied()
 	late, soon := w.nodeRequest(t, "b"), w.nodeRequest(t, "c")
 	late.Due, soon.Due = w.log.Clock.Now().Add(48*time.Hour), w.log.Clock.Now().Add(time.Hour)
 	back := map[string]time.Duration{}
 	for _, r := range []issuance.Request{late, soon, late} {
-		_, err := door.Issue(ctx, r)
+		_, err := service.Issue(ctx, r)
 		wantReason(t, err, "signer-busy")
 		back[r.RequestID] = fault.From(err).RetryAfter
 	}
@@ -236,29 +236,29 @@ func TestARequestThatHasNoTurnIsNotSignedAndLaterHasOne(t *testing.T) {
 		t.Errorf("what ends in two days is to come back after %s, what ends within the hour after %s", back["b"], back["c"])
 	}
 	w.log.Clock.Advance(100 * time.Second)
-	if _, err := door.Issue(ctx, soon); err != nil {
+	if _, err := service.Issue(ctx, soon); err != nil {
 		t.Errorf("its turn has come: %v", err)
 	}
-	_, err = door.Issue(ctx, late)
+	_, err = service.Issue(ctx, late)
 	wantReason(t, err, "signer-busy")
 }
 
 func TestARequestThatItsKeyHasNotSignedIsRefusedAtItsTurn(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
 	line := signqueue.New(signqueue.Options{Rate: 0.01, Clock: w.log.Clock})
-	door := issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader, issuance.Options{Turns: line})
+	service := issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader, issuance.Options{Turns: line})
 	forged := w.nodeRequest(t, "forged")
 	forged.CSR[len(forged.CSR)-1] ^= 1
 	before := w.log.Store.Applied()
-	_, err := door.Validate(ctx, forged)
+	_, err := service.Validate(ctx, forged)
 	wantReason(t, err, "bad-csr-signature")
-	_, err = door.Issue(ctx, forged) // its turn is at once
+	_, err = service.Issue(ctx, forged) // its turn is at once
 	wantReason(t, err, "bad-csr-signature")
 	forged.Due = w.log.Clock.Now().Add(48 * time.Hour)
-	_, err = door.Issue(ctx, forged) // sent away before it is looked at so closely
+	_, err = service.Issue(ctx, forged) // sent away before it is looked at so closely
 	wantReason(t, err, "signer-busy")
 	w.log.Clock.Advance(fault.From(err).RetryAfter + 10*time.Second)
-	_, err = door.Issue(ctx, forged)
+	_, err = service.Issue(ctx, forged)
 	wantReason(t, err, "bad-csr-signature")
 	if here, away := line.Len(); here+away != 0 {
 		t.Errorf("it keeps a place: %d, %d", here, away)

@@ -31,7 +31,7 @@ func TestOpenSSLVerifiesTheChainAndSeesTheRevocation(t *testing.T) {
 		t.Fatal("openssl is needed: apt-get install openssl")
 	}
 	w := newWorld(t, algorithm.P384, issuance.Options{})
-	out, err := w.door.Issue(ctx, w.nodeRequest(t, "a"))
+	out, err := w.issuance.Issue(ctx, w.nodeRequest(t, "a"))
 	must(t, err)
 	chain, err := certificate.ParseChain(out.Chain)
 	must(t, err)
@@ -87,7 +87,7 @@ func TestOpenSSLVerifiesTheChainAndSeesTheRevocation(t *testing.T) {
 	if failed := judge(t, chain, anchors, crl(), w.log.Clock.Now()); failed != nil {
 		t.Errorf("our own validator, before the revocation: %+v", failed)
 	}
-	_, err = w.door.Revoke(ctx, out.Name, ledger.KeyCompromise, actor)
+	_, err = w.issuance.Revoke(ctx, out.Name, ledger.KeyCompromise, actor)
 	must(t, err)
 	for _, check := range []string{"-crl_check", "-crl_check_all"} {
 		if got := verify(check, "-CRLfile", crl()); !strings.Contains(got, "certificate revoked") {

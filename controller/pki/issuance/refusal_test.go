@@ -97,7 +97,7 @@ func TestWhatIsNotLawfulIsRefusedAndNotRecorded(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := w.nodeRequest(t, "r")
 			c.change(&r)
-			_, err := w.door.Issue(ctx, r)
+			_, err := w.issuance.Issue(ctx, r)
 			wantReason(t, err, c.reason)
 		})
 	}
@@ -109,10 +109,10 @@ func TestWhatIsNotLawfulIsRefusedAndNotRecorded(t *testing.T) {
 func TestTheCapPerNodeAndHourIsAppliesWord(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{HourlyCap: 2})
 	for _, id := range []string{"a", "b"} {
-		_, err := w.door.Issue(ctx, w.nodeRequest(t, id))
+		_, err := w.issuance.Issue(ctx, w.nodeRequest(t, id))
 		must(t, err)
 	}
-	_, err := w.door.Issue(ctx, w.nodeRequest(t, "c"))
+	_, err := w.issuance.Issue(ctx, w.nodeRequest(t, "c"))
 	wantReason(t, err, "hourly-cap")
 	now := w.log.Clock.Now()
 	if opens := now.Add(fault.From(err).RetryAfter); opens.Minute() != 0 || opens.Second() != 0 ||
@@ -121,30 +121,30 @@ func TestTheCapPerNodeAndHourIsAppliesWord(t *testing.T) {
 	}
 	r := w.nodeRequest(t, "c")
 	r.Node = "tenants/default/clusters/prod/nodes/n2"
-	_, err = w.door.Issue(ctx, r)
+	_, err = w.issuance.Issue(ctx, r)
 	must(t, err)
 	w.log.Clock.Advance(time.Hour)
-	_, err = w.door.Issue(ctx, w.nodeRequest(t, "c"))
+	_, err = w.issuance.Issue(ctx, w.nodeRequest(t, "c"))
 	must(t, err)
 }
 
 func TestARepeatedRequestGetsTheRecordedCertificate(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
 	r := w.nodeRequest(t, "same")
-	first, err := w.door.Issue(ctx, r)
+	first, err := w.issuance.Issue(ctx, r)
 	must(t, err)
 	must(t, w.authorities.SetState(ctx, first.Issuer, authority.Retired, actor, "test"))
 	_, err = w.authorities.CreateIssuer(ctx, w.authority, "eu", actor)
 	must(t, err)
 	w.log.Clock.Advance(time.Hour)
-	second, err := w.door.Issue(ctx, r)
+	second, err := w.issuance.Issue(ctx, r)
 	must(t, err)
 	if !second.Repeated || second.Name != first.Name || !bytes.Equal(second.Leaf(), first.Leaf()) || !second.RenewAt.Equal(first.RenewAt) ||
 		len(second.Chain) != len(first.Chain) || !bytes.Equal(second.Chain[1], first.Chain[1]) {
 		t.Errorf("the repeat gave %v, first %v", second.Name, first.Name)
 	}
 	r.CSR = csr(t, key(t, algorithm.P384), r.Names)
-	_, err = w.door.Issue(ctx, r)
+	_, err = w.issuance.Issue(ctx, r)
 	wantReason(t, err, "request-id-used")
 	if n := w.leaves(t, "node"); n != 1 {
 		t.Errorf("%d recorded", n)
@@ -161,10 +161,10 @@ func TestWhatApplyRefusesIsNeverHandedOut(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{}, guard)
 	r := w.nodeRequest(t, "r")
 	r.Incarnation = 2
-	out, err := w.door.Issue(ctx, r)
+	out, err := w.issuance.Issue(ctx, r)
 	wantReason(t, err, "old-incarnation")
 	w.log.Fail(fault.New(fault.Unavailable, "no-quorum", "no quorum"))
-	out2, err := w.door.Issue(ctx, w.nodeRequest(t, "q"))
+	out2, err := w.issuance.Issue(ctx, w.nodeRequest(t, "q"))
 	wantReason(t, err, "no-quorum")
 	if out != nil || out2 != nil || w.leaves(t, "node") != 0 {
 		t.Error("something was handed out")
@@ -173,17 +173,17 @@ func TestWhatApplyRefusesIsNeverHandedOut(t *testing.T) {
 
 func TestAnIssuerRetiredElsewhereIsNotUsedAgain(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
-	first, err := w.door.Issue(ctx, w.nodeRequest(t, "a"))
+	first, err := w.issuance.Issue(ctx, w.nodeRequest(t, "a"))
 	must(t, err)
 	retire := &clusterv1.SetIssuerState{Issuer: first.Issuer, State: "retired"}
 	_, err = w.log.Propose(ctx, state.Proposal{Command: retire, Actor: "another controller"})
 	must(t, err)
-	_, err = w.door.Issue(ctx, w.nodeRequest(t, "b"))
+	_, err = w.issuance.Issue(ctx, w.nodeRequest(t, "b"))
 	wantReason(t, err, "no-issuer")
 	if _, err = w.authorities.CreateIssuer(ctx, w.authority, "us", actor); err != nil {
 		t.Fatal(err)
 	}
-	second, err := w.door.Issue(ctx, w.nodeRequest(t, "b"))
+	second, err := w.issuance.Issue(ctx, w.nodeRequest(t, "b"))
 	must(t, err)
 	if second.Issuer == first.Issuer {
 		t.Error("a retired issuer signed")
@@ -198,7 +198,7 @@ func TestALeafNeverOutlivesItsIssuer(t *testing.T) {
 	must(t, err)
 	r := w.nodeRequest(t, "a")
 	r.Authority = a.Name
-	out, err := w.door.Issue(ctx, r)
+	out, err := w.issuance.Issue(ctx, r)
 	must(t, err)
 	i, err := w.authorities.Issuer(ctx, out.Issuer)
 	must(t, err)
@@ -208,14 +208,14 @@ func TestALeafNeverOutlivesItsIssuer(t *testing.T) {
 	}
 	w.log.Clock.Advance(24 * time.Hour)
 	r.RequestID = "b"
-	_, err = w.door.Issue(ctx, r)
+	_, err = w.issuance.Issue(ctx, r)
 	wantReason(t, err, "no-issuer")
 }
 
 func TestASignerWhoseClockIsOffIsRefused(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
 	w.log.Clock.Advance(time.Hour)
-	late := w.doorAt(w.log.Clock.Now().Add(-15*time.Minute), issuance.Options{})
+	late := w.issuanceAt(w.log.Clock.Now().Add(-15*time.Minute), issuance.Options{})
 	_, err := late.Issue(ctx, w.nodeRequest(t, "a"))
 	wantReason(t, err, "clock-skew")
 }

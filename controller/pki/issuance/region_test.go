@@ -35,7 +35,7 @@ rules:
 	} {
 		r := w.app(t, "", c.name)
 		r.Region = c.region
-		issued, err := w.door.Issue(t.Context(), r)
+		issued, err := w.issuance.Issue(t.Context(), r)
 		if c.refusal != "" {
 			wantReason(t, err, c.refusal)
 			continue
@@ -43,7 +43,7 @@ rules:
 		must(t, err)
 		recorded, err := w.ledger.Get(t.Context(), issued.Name)
 		must(t, err)
-		replayed, err := w.door.Replay(t.Context(), book, recorded)
+		replayed, err := w.issuance.Replay(t.Context(), book, recorded)
 		must(t, err)
 		if recorded.Template != c.template || replayed.Template != c.template || replayed.Refused {
 			t.Errorf("%+v: issued by %s, replayed as %+v", c, recorded.Template, replayed)

@@ -85,9 +85,9 @@ func TestARequestIsAnsweredWithWhatWasAskedOrToldWhatChanged(t *testing.T) {
 		{s.request("long.csr"), "O=default", "DNS:" + long, "clientAuth", "subject: CN=" + long + " -> "},
 	} {
 		r := w.person(x.csr)
-		dry, err := w.door.Validate(context.Background(), r)
+		dry, err := w.issuance.Validate(context.Background(), r)
 		must(t, err)
-		got, err := w.door.Issue(context.Background(), r)
+		got, err := w.issuance.Issue(context.Background(), r)
 		must(t, err)
 		leaf, err := certificate.Parse(got.Leaf())
 		must(t, err)
@@ -108,7 +108,7 @@ func TestAProfileCanBeChosen(t *testing.T) {
 	for template, usages := range map[string]int{"application": 1, "server": 2} {
 		r := w.person(s.openssl("/CN=app", "extendedKeyUsage=serverAuth"))
 		r.Template = template
-		got, err := w.door.Issue(context.Background(), r)
+		got, err := w.issuance.Issue(context.Background(), r)
 		must(t, err)
 		leaf, err := certificate.Parse(got.Leaf())
 		must(t, err)
@@ -124,7 +124,7 @@ func TestAValidityIsCutAtTheEndOfTheIssuerAndTold(t *testing.T) {
 	r := w.person(s.openssl("/CN=app"))
 	r.Validity, r.RequestID = 90*24*time.Hour, "again"
 	for _, repeated := range []bool{false, true} {
-		got, err := w.door.Issue(context.Background(), r)
+		got, err := w.issuance.Issue(context.Background(), r)
 		must(t, err)
 		if got.Repeated != repeated || told(got.Changes) != "validity: 90d -> 40d" && told(got.Changes) != "validity: 90d -> 39d" {
 			t.Errorf("repeated %v: %s", got.Repeated, told(got.Changes))
@@ -179,8 +179,8 @@ func TestNothingIsSignedThatTheChainAboveDoesNotPermit(t *testing.T) {
 	issue := func(reason string, csr []byte) {
 		t.Helper()
 		r := w.person(csr)
-		_, dry := w.door.Validate(context.Background(), r)
-		got, err := w.door.Issue(context.Background(), r)
+		_, dry := w.issuance.Validate(context.Background(), r)
+		got, err := w.issuance.Issue(context.Background(), r)
 		if fault.HasReason(dry, reason) != fault.HasReason(err, reason) || (dry == nil) != (err == nil) {
 			t.Errorf("the dry run says %v, the real one %v", dry, err)
 		}
@@ -201,7 +201,7 @@ func TestNothingIsSignedThatTheChainAboveDoesNotPermit(t *testing.T) {
 	issue("name-not-permitted", s.openssl("/CN=shop", "subjectAltName=IP:10.2.0.1"))
 	issue("name-not-permitted", s.openssl("/CN=shop.other.example"))
 	node := w.nodeRequest(t, "n")
-	_, err := w.door.Issue(context.Background(), node)
+	_, err := w.issuance.Issue(context.Background(), node)
 	wantReason(t, err, "name-not-permitted")
 
 	w.under(s, "usages", "extendedKeyUsage=clientAuth\n")

@@ -37,10 +37,10 @@ func TestAnApplicationGetsNoReservedIdentity(t *testing.T) {
 		} {
 			r := w.app(t, "", "app.example")
 			change(&r)
-			if _, err := w.door.Issue(context.Background(), r); !fault.HasReason(err, "reserved-identity") {
+			if _, err := w.issuance.Issue(context.Background(), r); !fault.HasReason(err, "reserved-identity") {
 				t.Errorf("%s by %s: %v", uri, route, err)
 			}
-			if _, err := w.door.Validate(context.Background(), r); !fault.HasReason(err, "reserved-identity") {
+			if _, err := w.issuance.Validate(context.Background(), r); !fault.HasReason(err, "reserved-identity") {
 				t.Errorf("dry run of %s by %s: %v", uri, route, err)
 			}
 		}
@@ -48,7 +48,7 @@ func TestAnApplicationGetsNoReservedIdentity(t *testing.T) {
 	for _, uri := range []string{trustDomain + "/application/default/shop", "spiffe://corp.example/node/a/b/c", "https://a.csm/x"} {
 		r := w.app(t, "")
 		r.Names.URIs = []string{uri}
-		_, err := w.door.Issue(context.Background(), r)
+		_, err := w.issuance.Issue(context.Background(), r)
 		must(t, err)
 	}
 }
@@ -57,9 +57,9 @@ func TestATemplateCannotSpellAReservedIdentity(t *testing.T) {
 	w, _ := ruled(t)
 	draft := issuance.Draft{Tenant: "default", Kind: rules.Templates, Name: "sly", Actor: actor,
 		Text: "base: application\nsubject: {common_name: '" + trustDomain + "/admin/{tenant}'}\n"}
-	_, err := w.door.SetRules(context.Background(), draft)
+	_, err := w.issuance.SetRules(context.Background(), draft)
 	must(t, err)
-	_, err = w.door.Issue(context.Background(), w.app(t, "sly", "app.example"))
+	_, err = w.issuance.Issue(context.Background(), w.app(t, "sly", "app.example"))
 	wantReason(t, err, "reserved-identity")
 }
 
@@ -67,7 +67,7 @@ func TestANodesHandMadeRequestGetsItsOwnIdentityAlone(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
 	r := w.nodeRequest(t, "offline-1")
 	r.FromCSR, r.Names = true, certificate.Names{}
-	issued, err := w.door.Issue(context.Background(), r)
+	issued, err := w.issuance.Issue(context.Background(), r)
 	must(t, err)
 	leaf, err := x509.ParseCertificate(issued.Leaf())
 	must(t, err)
@@ -75,18 +75,18 @@ func TestANodesHandMadeRequestGetsItsOwnIdentityAlone(t *testing.T) {
 		t.Errorf("URIs %v", got)
 	}
 	r.CSR = csr(t, key(t, algorithm.P384), certificate.Names{DNS: []string{"n1.example"}, URIs: []string{nodeURI + "0"}})
-	_, err = w.door.Issue(context.Background(), r)
+	_, err = w.issuance.Issue(context.Background(), r)
 	wantReason(t, err, "reserved-identity")
 }
 
 func TestAPolicyKeepsTheClustersCAForNodes(t *testing.T) {
 	w, _ := ruled(t)
-	_, err := w.door.SetRules(context.Background(), issuance.Draft{Tenant: "default", Kind: rules.Policies, Name: "nodes", Actor: actor,
+	_, err := w.issuance.SetRules(context.Background(), issuance.Draft{Tenant: "default", Kind: rules.Policies, Name: "nodes", Actor: actor,
 		Text: `rules: [{name: nodes-only, when: 'authority == "internal"', require: 'node.name != ""', message: only to nodes}]`})
 	must(t, err)
-	if _, err := w.door.Issue(context.Background(), w.app(t, "", "app.example")); !fault.Is(err, fault.Refused) {
+	if _, err := w.issuance.Issue(context.Background(), w.app(t, "", "app.example")); !fault.Is(err, fault.Refused) {
 		t.Errorf("an application: %v", err)
 	}
-	_, err = w.door.Issue(context.Background(), w.nodeRequest(t, "1"))
+	_, err = w.issuance.Issue(context.Background(), w.nodeRequest(t, "1"))
 	must(t, err)
 }

@@ -12,22 +12,22 @@ import (
 func TestACompromisedKeyGetsNoCertificateByAnyDoor(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
 	r := w.nodeRequest(t, "a")
-	out, err := w.door.Issue(ctx, r)
+	out, err := w.issuance.Issue(ctx, r)
 	must(t, err)
-	_, err = w.door.Revoke(ctx, out.Name, ledger.KeyCompromise, actor)
+	_, err = w.issuance.Revoke(ctx, out.Name, ledger.KeyCompromise, actor)
 	must(t, err)
 
 	r.RequestID = "renewal"
-	_, err = w.door.Issue(ctx, r)
+	_, err = w.issuance.Issue(ctx, r)
 	wantReason(t, err, "key-compromised")
-	_, err = w.door.Validate(ctx, r)
+	_, err = w.issuance.Validate(ctx, r)
 	wantReason(t, err, "key-compromised")
 	r.Template, r.Node, r.Store, r.RequestID = "application", "", "", ""
-	_, err = w.door.Issue(ctx, r)
+	_, err = w.issuance.Issue(ctx, r)
 	wantReason(t, err, "key-compromised")
 	if fault.From(err).Remedy == "" {
 		t.Error("the refusal does not say what to do")
 	}
-	_, err = w.door.Issue(ctx, w.nodeRequest(t, "another key"))
+	_, err = w.issuance.Issue(ctx, w.nodeRequest(t, "another key"))
 	must(t, err)
 }

@@ -34,7 +34,7 @@ func TestWhatARequestMayPutIntoTheSubjectIsBounded(t *testing.T) {
 		tmpl.Subject.OrganizationalUnit = []string{unit}
 		der, err := x509.CreateCertificateRequest(rand.Reader, tmpl, k)
 		must(t, err)
-		got, err := w.door.Issue(context.Background(), w.person(der))
+		got, err := w.issuance.Issue(context.Background(), w.person(der))
 		must(t, err)
 		if got.Record.Subject != "CN=app,O=default" || (len(got.Changes) == 1) != (unit != "") {
 			t.Errorf("%q: %s, %s", unit, got.Record.Subject, told(got.Changes))
@@ -50,7 +50,7 @@ func TestApplicationsGetCertificatesForPostQuantumKeysAndNodesDoNot(t *testing.T
 		der, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: "app"},
 			DNSNames: []string{"app.example"}}, signer)
 		must(t, err)
-		got, err := w.door.Issue(context.Background(), w.person(der))
+		got, err := w.issuance.Issue(context.Background(), w.person(der))
 		if err != nil {
 			t.Errorf("%s: %v", k, err)
 			continue
@@ -63,7 +63,7 @@ func TestApplicationsGetCertificatesForPostQuantumKeysAndNodesDoNot(t *testing.T
 		}
 		r := w.nodeRequest(t, "post-quantum")
 		r.CSR, r.Names = der, names(t, []string{"app.example"}, nil)
-		_, err = w.door.Issue(context.Background(), r)
+		_, err = w.issuance.Issue(context.Background(), r)
 		wantReason(t, err, "post-quantum-key")
 	}
 }

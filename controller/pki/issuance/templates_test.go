@@ -38,7 +38,7 @@ func own(_ *state.Apply, c *clusterv1.RecordCertificate) error {
 func ruled(t testing.TB) (*world, *rules.Rulebooks) {
 	w := newWorld(t, algorithm.P384, issuance.Options{}, rules.Guard(own))
 	books := rules.New(w.log.Store, w.log, w.log.Clock, issuance.Bases)
-	w.door = w.with(w.log, books)
+	w.issuance = w.with(w.log, books)
 	return w, books
 }
 
@@ -55,7 +55,7 @@ func (w *world) with(log state.Log, books *rules.Rulebooks) *issuance.Issuance {
 
 func (w *world) set(t testing.TB, k rules.Kind, name string, after uint32, text string) error {
 	t.Helper()
-	_, err := w.door.SetRules(context.Background(),
+	_, err := w.issuance.SetRules(context.Background(),
 		issuance.Draft{Tenant: "default", Kind: k, Name: name, Text: text, After: after, Actor: actor})
 	return err
 }
@@ -76,7 +76,7 @@ validity: {default: 7d, max: 14d}
 usages: [clientAuth, serverAuth]
 extensions: {policies: [1.3.6.1.4.1.32473.1.7], text: [{oid: 1.3.6.1.4.1.32473.2, value: 'from {authority}'}]}`))
 	r := w.app(t, "billing", "a.example")
-	issued, err := w.door.Issue(context.Background(), r)
+	issued, err := w.issuance.Issue(context.Background(), r)
 	must(t, err)
 	leaf, err := certificate.Parse(issued.Leaf())
 	must(t, err)
@@ -95,13 +95,13 @@ extensions: {policies: [1.3.6.1.4.1.32473.1.7], text: [{oid: 1.3.6.1.4.1.32473.2
 		t.Errorf("recorded as %s version %d", c.Template, c.TemplateVersion)
 	}
 	r.Validity = 15 * 24 * time.Hour
-	_, err = w.door.Issue(context.Background(), r)
+	_, err = w.issuance.Issue(context.Background(), r)
 	wantReason(t, err, "validity-too-long")
 
 	// What was issued keeps its version.
 	must(t, w.set(t, rules.Templates, "billing", 1, "base: application\nkey: {algorithms: [P-521]}"))
 	r.Validity = 0
-	_, err = w.door.Issue(context.Background(), r)
+	_, err = w.issuance.Issue(context.Background(), r)
 	wantReason(t, err, "key-not-allowed")
 	old, err := w.ledger.Get(context.Background(), issued.Name)
 	if must(t, err); old.TemplateVersion != 1 {
@@ -119,11 +119,11 @@ func TestATemplateTakesLongerRSAKeys(t *testing.T) {
 		must(t, err)
 		r := w.person(der)
 		r.Template = "archive"
-		issued, err := w.door.Issue(context.Background(), r)
+		issued, err := w.issuance.Issue(context.Background(), r)
 		if reason != "" {
 			wantReason(t, err, reason)
 			r.Template = "server"
-			issued, err = w.door.Issue(context.Background(), r)
+			issued, err = w.issuance.Issue(context.Background(), r)
 		}
 		must(t, err)
 		if size := len(issued.Leaf()) + len(issued.Chain[1]); size > 12<<10 {
@@ -141,7 +141,7 @@ func TestATemplateLeavesOutTheSecondSignatureOfAHybridAuthority(t *testing.T) {
 			r = w.nodeRequest(t, "1")
 		}
 		for range 2 { // the second answer is the recorded one
-			issued, err := w.door.Issue(context.Background(), r)
+			issued, err := w.issuance.Issue(context.Background(), r)
 			must(t, err)
 			leaf, err := certificate.Parse(issued.Leaf())
 			must(t, err)
@@ -162,7 +162,7 @@ func TestATemplateReplacesThatOfTheNodesOfOneCluster(t *testing.T) {
 	w, _ := ruled(t)
 	must(t, w.set(t, rules.Templates, "prod", 0,
 		"base: node\nreplaces: {clusters: [prod]}\nnames: {dns: ['{node}.{cluster}.db.example']}\nsubject: {common_name: '{node}.{cluster}'}"))
-	issued, err := w.door.Issue(context.Background(), w.nodeRequest(t, "1"))
+	issued, err := w.issuance.Issue(context.Background(), w.nodeRequest(t, "1"))
 	must(t, err)
 	leaf, err := certificate.Parse(issued.Leaf())
 	must(t, err)
@@ -186,17 +186,17 @@ rules:
 func TestThePolicyTellsTheRequestAndItsDryRunTheSame(t *testing.T) {
 	w, _ := ruled(t)
 	must(t, w.set(t, rules.Policies, "names", 0, onlyCorp))
-	_, err := w.door.Issue(context.Background(), w.app(t, "", "a.example"))
+	_, err := w.issuance.Issue(context.Background(), w.app(t, "", "a.example"))
 	wantReason(t, err, policy.Refused)
-	_, dry := w.door.Validate(context.Background(), w.app(t, "", "a.example"))
+	_, dry := w.issuance.Validate(context.Background(), w.app(t, "", "a.example"))
 	if want := "DNS names must end in .corp.example (policy names, rule corporate-names); ask for a name below corp.example"; err.Error() != want ||
 		dry == nil || dry.Error() != want {
 		t.Errorf("told %q and %q, want %q", err, dry, want)
 	}
-	if _, err := w.door.Issue(context.Background(), w.app(t, "", "a.corp.example")); err != nil {
+	if _, err := w.issuance.Issue(context.Background(), w.app(t, "", "a.corp.example")); err != nil {
 		t.Error(err)
 	}
-	if _, err := w.door.Issue(context.Background(), w.nodeRequest(t, "1")); err != nil {
+	if _, err := w.issuance.Issue(context.Background(), w.nodeRequest(t, "1")); err != nil {
 		t.Errorf("a node: %v", err)
 	}
 }
@@ -211,27 +211,27 @@ rules:
 	r := w.app(t, "application", "a.example")
 	r.RequestID, r.Subject = "1", "a"
 	for range 2 { // the second answers the first again
-		_, err := w.door.Issue(context.Background(), r)
+		_, err := w.issuance.Issue(context.Background(), r)
 		must(t, err)
 	}
 	r.RequestID = "2"
-	_, err := w.door.Issue(context.Background(), r)
+	_, err := w.issuance.Issue(context.Background(), r)
 	if wantReason(t, err, policy.Refused); !strings.HasPrefix(err.Error(), "use a new key") {
 		t.Error(err)
 	}
 	other := w.app(t, "server", "a.example")
 	other.Subject = "a"
-	if _, err = w.door.Issue(context.Background(), other); err == nil || !strings.HasPrefix(err.Error(), "another template") {
+	if _, err = w.issuance.Issue(context.Background(), other); err == nil || !strings.HasPrefix(err.Error(), "another template") {
 		t.Error(err)
 	}
-	if _, err := w.door.Issue(context.Background(), w.nodeRequest(t, "1")); err != nil {
+	if _, err := w.issuance.Issue(context.Background(), w.nodeRequest(t, "1")); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestARuleThatStopsTheRenewalsOfNodesIsNotSet(t *testing.T) {
 	w, books := ruled(t)
-	_, err := w.door.Issue(context.Background(), w.nodeRequest(t, "1"))
+	_, err := w.issuance.Issue(context.Background(), w.nodeRequest(t, "1"))
 	must(t, err)
 	all := strings.Replace(onlyCorp, `    when: node.name == ""`+"\n", "", 1)
 	err = w.set(t, rules.Policies, "names", 0, all)
@@ -239,7 +239,7 @@ func TestARuleThatStopsTheRenewalsOfNodesIsNotSet(t *testing.T) {
 		!strings.Contains(err.Error(), "prod/n1: DNS names must end in") {
 		t.Error(err)
 	}
-	_, err = w.door.SetRules(context.Background(),
+	_, err = w.issuance.SetRules(context.Background(),
 		issuance.Draft{Tenant: "default", Kind: rules.Policies, Name: "names", Text: all, Actor: actor, Force: true})
 	must(t, err)
 	// Another change is not held up by what applies already.
@@ -249,7 +249,7 @@ func TestARuleThatStopsTheRenewalsOfNodesIsNotSet(t *testing.T) {
 
 	b, err := books.For(context.Background(), "default")
 	must(t, err)
-	list, _, err := w.door.ReplayAll(context.Background(), b, ledger.Filter{}, 10)
+	list, _, err := w.issuance.ReplayAll(context.Background(), b, ledger.Filter{}, 10)
 	if must(t, err); len(list) != 1 || !list[0].Refused || list[0].Verdict.Rule != "corporate-names" || list[0].Verdict.Policy != "names" {
 		t.Errorf("%+v", list)
 	}
@@ -261,13 +261,13 @@ func TestARuleIsNotSetIfTheTimeRunsOutBeforeAllNodesAreTried(t *testing.T) {
 		w.log.Clock.Advance(10 * time.Millisecond)
 		return policy.Node{Name: "n1"}, nil
 	}
-	w.door = issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader,
+	w.issuance = issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader,
 		issuance.Options{Rules: books, Facts: issuance.Facts{Ledger: w.ledger, Node: slow}})
 	r := w.nodeRequest(t, "")
 	for i := range 1001 { // one more than a page
 		w.log.Clock.Advance(2 * time.Minute) // a node gets 60 certificates an hour
 		r.RequestID = fmt.Sprint(i)
-		_, err := w.door.Issue(t.Context(), r)
+		_, err := w.issuance.Issue(t.Context(), r)
 		must(t, err)
 	}
 
@@ -276,12 +276,12 @@ func TestARuleIsNotSetIfTheTimeRunsOutBeforeAllNodesAreTried(t *testing.T) {
 
 func TestTheCertificateOfAForgottenNodeHoldsUpNoRule(t *testing.T) {
 	w, books := ruled(t)
-	_, err := w.door.Issue(t.Context(), w.nodeRequest(t, "1"))
+	_, err := w.issuance.Issue(t.Context(), w.nodeRequest(t, "1"))
 	must(t, err)
 	forgotten := func(context.Context, string) (policy.Node, error) {
 		return policy.Node{}, fault.New(fault.NotFound, "no-node", "there is no such node")
 	}
-	w.door = issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader,
+	w.issuance = issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader,
 		issuance.Options{Rules: books, Facts: issuance.Facts{Ledger: w.ledger, Node: forgotten}})
 	must(t, w.set(t, rules.Policies, "names", 0, onlyCorp))
 }
@@ -304,14 +304,14 @@ func (l *changing) Propose(ctx context.Context, p state.Proposal) (state.Result,
 func TestAPolicyThatChangesBetweenRequestAndRecordDecides(t *testing.T) {
 	w, books := ruled(t)
 	log := &changing{Log: w.log, change: func() { must(t, w.set(t, rules.Policies, "names", 0, onlyCorp)) }}
-	door := w.with(log, books)
-	_, err := door.Issue(context.Background(), w.app(t, "", "a.example"))
+	service := w.with(log, books)
+	_, err := service.Issue(context.Background(), w.app(t, "", "a.example"))
 	wantReason(t, err, policy.Refused)
 	if n, err := w.ledger.Count(context.Background(), ledger.Filter{Leaves: true, Tenant: "default"}); err != nil || n != 0 {
 		t.Errorf("%d certificates were recorded, %v", n, err)
 	}
 	log.change = func() { must(t, w.set(t, rules.Policies, "names", 1, "rules: []")) }
-	if _, err = door.Issue(context.Background(), w.app(t, "", "a.corp.example")); err != nil {
+	if _, err = service.Issue(context.Background(), w.app(t, "", "a.corp.example")); err != nil {
 		t.Errorf("a lawful request during a change: %v", err)
 	}
 }
@@ -320,11 +320,11 @@ func TestAControllerThatLagsSignsNothingByAnOldPolicy(t *testing.T) {
 	w, books := ruled(t)
 	lagging := newWorld(t, algorithm.P384, issuance.Options{}, rules.Guard(own)) // its state never hears of the policy
 	waits := clockwork.NewFakeClock()
-	door := w.with(w.log, rules.New(lagging.log.Store, lagging.log, waits, issuance.Bases))
+	service := w.with(w.log, rules.New(lagging.log.Store, lagging.log, waits, issuance.Bases))
 	must(t, w.set(t, rules.Policies, "names", 0, onlyCorp))
 	answer := make(chan error, 1)
 	go func() {
-		_, err := door.Issue(context.Background(), w.app(t, "", "a.example"))
+		_, err := service.Issue(context.Background(), w.app(t, "", "a.example"))
 		answer <- err
 	}()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -352,7 +352,7 @@ func TestACertificateWhoseNamesJavaWouldNotReadIsRefused(t *testing.T) {
 	n, err := certificate.ParseNames([]string{"a.example"}, nil, []string{"https://a.example/?x=|"})
 	must(t, err)
 	r.CSR = csr(t, key(t, algorithm.P384), n)
-	_, err = w.door.Issue(context.Background(), r)
+	_, err = w.issuance.Issue(context.Background(), r)
 	if wantReason(t, err, "lint"); !strings.Contains(err.Error(),
 		"csm_java_names: Java reads none of the names because of the URI https://a.example/?x=|: it holds |") {
 		t.Error(err)
@@ -363,7 +363,7 @@ func TestTheRequesterHearsOfPeersThatRefuseTheKey(t *testing.T) {
 	w, _ := ruled(t)
 	r := w.app(t, "", "a.example")
 	r.CSR = csr(t, key(t, algorithm.P521), certificate.Names{DNS: []string{"a.example"}})
-	issued, err := w.door.Issue(context.Background(), r)
+	issued, err := w.issuance.Issue(context.Background(), r)
 	if must(t, err); len(issued.Warnings) != 1 || !strings.Contains(issued.Warnings[0], "P-521") {
 		t.Errorf("warnings %q", issued.Warnings)
 	}
@@ -380,7 +380,7 @@ func BenchmarkRules(b *testing.B) {
 			r := w.app(b, "", "a.example")
 			b.ResetTimer()
 			for range b.N {
-				if _, err := w.door.Issue(context.Background(), r); err != nil {
+				if _, err := w.issuance.Issue(context.Background(), r); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -397,7 +397,7 @@ func TestWhatDoesNotExistIsNamedOnlyByForce(t *testing.T) {
 	} {
 		wantReason(t, w.set(t, kind, "x", 0, text), "bad-"+string(kind))
 		forced := issuance.Draft{Tenant: "default", Kind: kind, Name: fmt.Sprint("n", len(text)), Text: text, Force: true, Actor: actor}
-		_, err := w.door.SetRules(t.Context(), forced)
+		_, err := w.issuance.SetRules(t.Context(), forced)
 		must(t, err)
 	}
 	known := fmt.Sprintf(`rules: [{name: a, message: a, deny: 'template.name == "server" && authority == "%s"'}]`, path.Base(w.authority))
@@ -409,9 +409,9 @@ func TestAServerCannotNameAForeignHostInItsCommonName(t *testing.T) {
 	must(t, w.set(t, rules.Policies, "names", 0, onlyCorp))
 	r := w.app(t, "server")
 	r.Subject = "db.other.example"
-	_, err := w.door.Issue(t.Context(), r)
+	_, err := w.issuance.Issue(t.Context(), r)
 	wantReason(t, err, policy.Refused)
 	r.Subject = "db.corp.example"
-	_, err = w.door.Issue(t.Context(), r)
+	_, err = w.issuance.Issue(t.Context(), r)
 	must(t, err)
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/pki/identity/identitytest"
 )
 
-// door is a single-controller system that other controllers ask to join.
-type door struct {
+// joinFixture is a single-controller system that other controllers ask to join.
+type joinFixture struct {
 	*world
 	a   *box
 	ctx context.Context
@@ -33,7 +33,7 @@ func TestWhoMayJoin(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
-	g := door{world: newWorld(t), ctx: ctx}
+	g := joinFixture{world: newWorld(t), ctx: ctx}
 	g.a = g.box("a")
 	if err := g.a.open(true); err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestWhoMayJoin(t *testing.T) {
 	t.Run("a certificate of another CA, an unknown key and an old TLS are refused", g.strangersAndOldTLS)
 }
 
-func (g door) token(t *testing.T, spec TokenSpec) string {
+func (g joinFixture) token(t *testing.T, spec TokenSpec) string {
 	t.Helper()
 	s, _, err := g.a.node.CreateJoinToken(g.ctx, spec, "tester")
 	if err != nil {
@@ -64,7 +64,7 @@ func (g door) token(t *testing.T, spec TokenSpec) string {
 }
 
 // ask sends one request and does not wait for approval.
-func (g door) ask(t *testing.T, o join.Options) (*clusterv1.JoinResponse, error) {
+func (g joinFixture) ask(t *testing.T, o join.Options) (*clusterv1.JoinResponse, error) {
 	t.Helper()
 	pin, err := identity.ParsePin(o.Pin)
 	if err != nil {
@@ -73,12 +73,12 @@ func (g door) ask(t *testing.T, o join.Options) (*clusterv1.JoinResponse, error)
 	return o.Ask(g.ctx, g.a.addr, pin)
 }
 
-func (g door) aWrongToken(t *testing.T) {
+func (g joinFixture) aWrongToken(t *testing.T) {
 	_, err := g.ask(t, g.box("b").joinOptions("csmc_wrong", g.a))
 	wantReason(t, err, fault.Unauthenticated, "wrong-token")
 }
 
-func (g door) anExpiredToken(t *testing.T) {
+func (g joinFixture) anExpiredToken(t *testing.T) {
 	s, info, err := g.a.node.CreateJoinToken(g.ctx, TokenSpec{TTL: time.Millisecond}, "tester")
 	if err != nil {
 		t.Fatal(err)
@@ -88,12 +88,12 @@ func (g door) anExpiredToken(t *testing.T) {
 	wantReason(t, err, fault.Refused, "token-expired")
 }
 
-func (g door) aTokenOfAnother(t *testing.T) {
+func (g joinFixture) aTokenOfAnother(t *testing.T) {
 	_, err := g.ask(t, g.box("b").joinOptions(g.token(t, TokenSpec{Name: "c"}), g.a))
 	wantReason(t, err, fault.Refused, "token-of-another")
 }
 
-func (g door) aRevokedToken(t *testing.T) {
+func (g joinFixture) aRevokedToken(t *testing.T) {
 	s, info, err := g.a.node.CreateJoinToken(g.ctx, TokenSpec{}, "tester")
 	if err != nil {
 		t.Fatal(err)
@@ -105,7 +105,7 @@ func (g door) aRevokedToken(t *testing.T) {
 	wantReason(t, err, fault.Unauthenticated, "wrong-token")
 }
 
-func (g door) aTokenBelongsToTheFirstKey(t *testing.T) {
+func (g joinFixture) aTokenBelongsToTheFirstKey(t *testing.T) {
 	s, d, e := g.token(t, TokenSpec{}), g.box("d"), g.box("e")
 	for range 2 {
 		r, err := g.ask(t, d.joinOptions(s, g.a))
@@ -132,7 +132,7 @@ func (g door) aTokenBelongsToTheFirstKey(t *testing.T) {
 	}
 }
 
-func (g door) aDirectoryThatLags(t *testing.T) {
+func (g joinFixture) aDirectoryThatLags(t *testing.T) {
 	b := g.box("late")
 	options := b.joinOptions(g.token(t, TokenSpec{}), g.a)
 	if _, err := g.ask(t, options); err != nil {
@@ -163,7 +163,7 @@ func (g door) aDirectoryThatLags(t *testing.T) {
 	}
 }
 
-func (g door) aNameThatLives(t *testing.T) {
+func (g joinFixture) aNameThatLives(t *testing.T) {
 	s, b := g.token(t, TokenSpec{}), g.box("b")
 	before, err := g.a.node.Members(g.ctx)
 	if err != nil {
@@ -186,7 +186,7 @@ func (g door) aNameThatLives(t *testing.T) {
 	}
 }
 
-func (g door) oneNameForTwo(t *testing.T) {
+func (g joinFixture) oneNameForTwo(t *testing.T) {
 	boxes := []*box{g.box("h"), g.box("i")}
 	var options []join.Options
 	for _, b := range boxes {
@@ -231,14 +231,14 @@ func (g door) oneNameForTwo(t *testing.T) {
 	}
 }
 
-func (g door) aClockThatIsOff(t *testing.T) {
+func (g joinFixture) aClockThatIsOff(t *testing.T) {
 	b := g.box("b")
 	b.clock = clockwork.NewFakeClockAt(time.Now().Add(-11 * time.Minute))
 	_, err := g.ask(t, b.joinOptions(g.token(t, TokenSpec{}), g.a))
 	wantReason(t, err, fault.Refused, "clock-skew")
 }
 
-func (g door) aRequestOfAnotherKey(t *testing.T) {
+func (g joinFixture) aRequestOfAnotherKey(t *testing.T) {
 	o := g.box("b").joinOptions(g.token(t, TokenSpec{}), g.a)
 	o.CSR[len(o.CSR)-1] ^= 1
 	if _, err := g.ask(t, o); err == nil {
@@ -250,7 +250,7 @@ func (g door) aRequestOfAnotherKey(t *testing.T) {
 	}
 }
 
-func (g door) aWrongPin(t *testing.T) {
+func (g joinFixture) aWrongPin(t *testing.T) {
 	o := g.box("b").joinOptions("csmc_x", g.a)
 	o.Pin = identity.Pin(identitytest.New(t, time.Now()).Root)
 	short, cancel := context.WithTimeout(g.ctx, 500*time.Millisecond)
@@ -262,7 +262,7 @@ func (g door) aWrongPin(t *testing.T) {
 	}
 }
 
-func (g door) whoWaits(t *testing.T) {
+func (g joinFixture) whoWaits(t *testing.T) {
 	o := g.box("f").joinOptions(g.token(t, TokenSpec{}), g.a)
 	told := make(chan struct{}, 100)
 	o.Waiting = func(string) { told <- struct{}{} }
@@ -282,7 +282,7 @@ func (g door) whoWaits(t *testing.T) {
 	}
 }
 
-func (g door) onlyJoinIsOpen(t *testing.T) {
+func (g joinFixture) onlyJoinIsOpen(t *testing.T) {
 	o := g.box("b").joinOptions("", g.a)
 	pin, _ := identity.ParsePin(o.Pin)
 	cc, err := grpc.NewClient("passthrough:///"+g.a.addr, grpc.WithTransportCredentials(insecure.NewCredentials()),
@@ -308,7 +308,7 @@ func (g door) onlyJoinIsOpen(t *testing.T) {
 	wantReason(t, fault.FromGRPC(err), fault.Unauthenticated, "no-certificate")
 }
 
-func (g door) strangersAndOldTLS(t *testing.T) {
+func (g joinFixture) strangersAndOldTLS(t *testing.T) {
 	foreign := g.box("b")
 	foreign.ca = identitytest.New(t, time.Now())
 	for _, p := range []string{transport.Raft, transport.Gossip, transport.GRPC} {

@@ -9,8 +9,8 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Door is the endpoint at which agents reach a controller.
-type Door struct {
+// AgentEndpoint is the endpoint at which agents reach a controller.
+type AgentEndpoint struct {
 	Name, Region, Address string
 	// Ready means that the controller recently reported that it accepts agents.
 	Ready bool
@@ -60,11 +60,11 @@ func (n *Node) answerOf(m Member) *clusterv1.PingResponse {
 	return n.contacts.get(m.ID).answer
 }
 
-// Doors returns the controller endpoints to give to agents.
-func (n *Node) Doors() (out []Door) {
+// AgentEndpoints returns the controller endpoints to give to agents.
+func (n *Node) AgentEndpoints() (out []AgentEndpoint) {
 	_, port, _ := net.SplitHostPort(n.cfg.Agents)
 	for _, m := range n.dir.trusted() {
-		d := Door{Name: m.Name, Region: m.Region}
+		d := AgentEndpoint{Name: m.Name, Region: m.Region}
 		answer := n.answerOf(m)
 		if told := n.contacts.get(m.ID).answer.GetDuties().GetAgentsAddress(); told != "" { // last reported, even if now unreachable
 			d.Address = told

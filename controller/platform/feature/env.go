@@ -31,8 +31,8 @@ type Env struct {
 	Store  *state.Store
 	Log    state.Log
 	Quorum Quorum
-	// WhileOnDuty replaces Quorum.WhileLeader for loops with ByTenant. If it is nil, the leader does all their work.
-	WhileOnDuty func(ctx context.Context) (context.Context, context.CancelFunc)
+	// WhileAssigned replaces Quorum.WhileLeader for loops with ByTenant. If it is nil, the leader does all their work.
+	WhileAssigned func(ctx context.Context) (context.Context, context.CancelFunc)
 	// Jobs starts the kinds of jobs that features list in Feature.Jobs.
 	Jobs *jobs.Jobs
 

@@ -84,8 +84,8 @@ func (l Loop) runUntilDone(ctx context.Context, env Env) error {
 func (l Loop) runOnce(ctx context.Context, env Env) error {
 	if l.Leader {
 		while := env.Quorum.WhileLeader
-		if l.ByTenant && env.WhileOnDuty != nil {
-			while = env.WhileOnDuty
+		if l.ByTenant && env.WhileAssigned != nil {
+			while = env.WhileAssigned
 		}
 		var cancel context.CancelFunc
 		ctx, cancel = while(ctx)

@@ -265,9 +265,9 @@ func (q *Quorum) SilentSince(string) time.Time { return time.Time{} }
 // RegionOf returns the region of csm1.
 func (q *Quorum) RegionOf(string) string { return "eu" }
 
-// Doors returns the agent port of csm1.
-func (q *Quorum) Doors() []consensus.Door {
-	return []consensus.Door{{Name: "csm1", Region: "eu", Address: q.world.Config.AgentsAddress(), Ready: true}}
+// AgentEndpoints returns the agent port of csm1.
+func (q *Quorum) AgentEndpoints() []consensus.AgentEndpoint {
+	return []consensus.AgentEndpoint{{Name: "csm1", Region: "eu", Address: q.world.Config.AgentsAddress(), Ready: true}}
 }
 
 // Removed returns nil: csm1 stays a member.

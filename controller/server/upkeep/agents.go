@@ -31,7 +31,7 @@ func (u *Upkeep) regionsLoop(ctx context.Context, agents *agentapi.Server) error
 			u.issues.Store(err == nil && u.Domain.Outages.Signs())
 		}
 		var places []*agentv1.ControllerPlace
-		for _, d := range u.Node.Doors() {
+		for _, d := range u.Node.AgentEndpoints() {
 			places = append(places, &agentv1.ControllerPlace{Name: d.Name, Region: d.Region, Address: d.Address, Ready: d.Ready})
 		}
 		agents.SetControllers(places)

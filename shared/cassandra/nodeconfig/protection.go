@@ -45,7 +45,7 @@ type Protection struct {
 	Exposure    Exposure
 
 	// IsOptional means that a cluster can be safe without it. IsDoor means that not every node can have it.
-	IsOptional, IsDoor bool
+	IsOptional, IsConditional bool
 	// IsExtra means that a cluster has it only if a run has chosen it. No view names it otherwise.
 	IsExtra bool
 	// IsLive means that a node can lose it without a restart.
@@ -142,7 +142,7 @@ var AllProtections = []Protection{{
 }, {
 	Name: NodesOnly, Title: "only nodes on the internode port", Needs: InternodeCertificates,
 	Loss: "accepts other certificates than its nodes' on the internode port", Proof: "refused the CA of applications on the internode port",
-	Exposure: exposesToClients, IsDoor: true, TryEvery: tryRarely,
+	Exposure: exposesToClients, IsConditional: true, TryEvery: tryRarely,
 	has: func(s Settings) (bool, bool) {
 		return s.Internode.requiresCertificates() && s.Internode.Peers == OnlyPeerCA, true
 	},
@@ -150,7 +150,7 @@ var AllProtections = []Protection{{
 }, {
 	Name: JMXClosed, Title: "JMX local or with a login",
 	Loss: "accepts remote JMX without a login", Proof: "refused remote JMX without a login",
-	Exposure: exposesHost, IsDoor: true, TryEvery: tryRarely,
+	Exposure: exposesHost, IsConditional: true, TryEvery: tryRarely,
 	has: func(s Settings) (bool, bool) { return s.JVM.GuardJMX, true },
 	raise: func(s *Settings, model Settings) { // without its login, JMX would become local
 		s.JVM.GuardJMX, s.JVM.JMXLogin = true, s.JVM.JMXLogin || model.JVM.JMXLogin
@@ -158,7 +158,7 @@ var AllProtections = []Protection{{
 }, {
 	Name: PostQuantum, Title: "post-quantum key exchange", Needs: ClientTLS,
 	Loss: "uses a classical key exchange", Proof: "chose X25519MLKEM768 on both ports",
-	IsOptional: true, IsDoor: true, TryEvery: tryRarely,
+	IsOptional: true, IsConditional: true, TryEvery: tryRarely,
 	has:   func(s Settings) (bool, bool) { return s.JVM.PostQuantum, true },
 	raise: func(s *Settings, _ Settings) { s.JVM.PostQuantum = true },
 }, {

@@ -104,7 +104,7 @@ func (e *deployment) start() {
 	e.must(e.Ready(e.t.Context()))
 }
 
-// login makes a certificate at the door of a controller's host, in the place of the one that has ended.
+// login makes a certificate at the socket of a controller's host, in the place of the one that has ended.
 func (e *deployment) login() {
 	e.t.Helper()
 	renewed := filepath.Join(e.t.TempDir(), "admin.pem")

@@ -206,7 +206,7 @@ func (c *Controller) Configure(lines string) error {
 // Use lets the controller's next start take the program of another folder.
 func (c *Controller) Use(bin string) { c.bin = bin }
 
-// Admin returns an administrator a new certificate at the door that needs none: the socket in the data folder.
+// Admin returns an administrator a new certificate from the socket in the data folder, which needs none.
 func (c *Controller) Admin(ctx context.Context, name, file string) error {
 	out, err := c.command(ctx, "admin", "add", name, "--config", c.Config, "--out", file)
 	if err != nil {
@@ -358,7 +358,7 @@ func (p *Plane) wait(ctx context.Context, n int) error {
 	})
 }
 
-// answering fails while fewer than n controllers answer at their own REST door, which opens later than raft's.
+// answering fails while fewer than n controllers answer at their own REST port, which opens later than raft's.
 func (p *Plane) answering(ctx context.Context, n int) error {
 	var silent []error
 	for _, c := range p.Controllers {

@@ -37,7 +37,7 @@ var onlyWords = regexp.MustCompile(`^(describe|advise|explain|display)|^[a-z]+(R
 var places = []place{
 	// Securing, and the ring.
 	{dir: "controller/fleet/changes/securing", leftOut: `accessstages apply blockers choice commands declare draft endpoints estimate export facts finish impact locallogins
-		members migration outages paths plan podsback result roles rolesfirst run runstages secureview stages steps store tools toolstages
+		members outages paths plan podsback result roles rolesfirst run runstages secureview securing stages steps store tools toolstages
 		upcoming view waits warnings wayback`},
 	{dir: "controller/fleet/nodes/ring"},
 
@@ -63,10 +63,10 @@ var places = []place{
 	{dir: "controller/platform/rest", leftOut: `access approvable audit call compress danger document etag filter fullnames handle item missing page
 		permission precondition problem request resource rest room scope socket stale trace watch within`},
 	{dir: "controller/platform/rest", about: regexp.MustCompile(aboutCallers.String() + "|" + aboutPlans.String())},
-	{dir: "controller/fleet/agents/agentapi", leftOut: `activity calls denied door generation logins places relay resume server session sync systemca trace
+	{dir: "controller/fleet/agents/agentapi", leftOut: `activity calls denied generation handshakes logins places relay resume server session sync systemca trace
 		turns writeslots`},
 	{dir: "controller/fleet/agents/agentapi", about: aboutAgents},
-	{dir: "controller/fleet/certificates/orders", leftOut: `adoption answer apply chain choice dispatch module need obstacle order settings standing trial turns`},
+	{dir: "controller/fleet/certificates/orders", leftOut: `adoption answer apply chain choice dispatch module need obstacle order settings status trial turns`},
 	{dir: "controller/fleet/certificates/orders", about: aboutPermits},
 
 	// What the agent may change, and when it is held.

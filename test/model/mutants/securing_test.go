@@ -87,7 +87,7 @@ var securingEdits = []edit{
 	// The parts of the gates.
 	neverTrue(securingRing, "s.to < nodeconfig.Encrypt"),
 	neverFalse(securingCanary, "slices.Contains(d.Canaries, s.Node)"),
-	{securingWitness, "[]uint64{s.Look, s.WitnessLook}", "[]uint64{s.WitnessLook}"},
+	{securingWitness, "[]uint64{s.HealthSeq, s.WitnessSeq}", "[]uint64{s.WitnessSeq}"},
 
 	// Racks, and nodes that are down.
 	neverFalse(ringTogether, "p.WithoutLogins().Added(stopping, down).IsNone()"),

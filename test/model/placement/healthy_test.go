@@ -106,9 +106,9 @@ func name(i int) string { return fmt.Sprintf("tenants/default/clusters/prod/node
 // looked is what the controllers know after each agent that is up has looked at the ring.
 func looked(t *rapid.T, r *placement.Ring, forbidden cql.Consistency) ring.RingHealth {
 	now := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
-	h := ring.RingHealth{Look: 1}
+	h := ring.RingHealth{HealthSeq: 1}
 	for i := range r.Nodes {
-		h.Members = append(h.Members, ring.MemberHealth{Node: name(i), HostID: fmt.Sprint(i), Look: 1, Seen: now})
+		h.Members = append(h.Members, ring.MemberHealth{Node: name(i), HostID: fmt.Sprint(i), HealthSeq: 1, Seen: now})
 	}
 	for i, n := range r.Nodes {
 		if n.Down {
@@ -122,7 +122,7 @@ func looked(t *rapid.T, r *placement.Ring, forbidden cql.Consistency) ring.RingH
 			if k == i {
 				continue
 			}
-			w := ring.Witness{Node: name(i), Up: !other.Down, State: "normal", Look: 1, Seen: now, Unprobed: f.Unprobed}
+			w := ring.Witness{Node: name(i), Up: !other.Down, State: "normal", HealthSeq: 1, Seen: now, Unprobed: f.Unprobed}
 			for _, p := range f.Probes {
 				if string(p.HostId) == string(placement.HostID(k)) {
 					w.Probe = ring.ProbeOf(p)
@@ -139,7 +139,7 @@ func TestAHealthyRingIsNeverHeld(t *testing.T) {
 		r := drawn(t)
 		forbidden := rapid.SampledFrom([]cql.Consistency{0, 0, cql.Quorum, cql.LocalQuorum, cql.All}).Draw(t, "forbidden by a guardrail")
 		h := looked(t, r, forbidden)
-		for _, need := range []ring.Need{{Look: 1}, {Look: 1, Probe: true}} {
+		for _, need := range []ring.Need{{HealthSeq: 1}, {HealthSeq: 1, Probe: true}} {
 			weighed := h.Weigh(need)
 			for i := range r.Nodes {
 				if why := weighed.Holds(name(i)); len(why) > 0 {
@@ -181,7 +181,7 @@ func TestARingWithOneNodeDownIsHeldWhereAQueryCouldFail(t *testing.T) {
 			}
 		}
 		var quorum, gossip []string
-		need := ring.Need{Look: 1, Without: []string{fmt.Sprint(down)}}
+		need := ring.Need{HealthSeq: 1, Without: []string{fmt.Sprint(down)}}
 		for _, x := range looked(t, r, 0).Weigh(need).Holds(name((down + 1) % len(r.Nodes))) {
 			switch x.Code {
 			case "quorum-failed":

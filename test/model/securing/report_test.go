@@ -197,7 +197,7 @@ func (w *world) doorFacts(h *host) *agentv1.DoorFacts {
 		JmxNeedsNoLine: a.runner.NeedsNoJMXLine()}
 	facts.Keystore, facts.Truststore = a.file.OrdinaryFiles()
 
-	for _, name := range protection.Doors {
+	for _, name := range protection.Conditional {
 		door := &agentv1.Door{Name: name}
 		if name != nodeconfig.NodesOnly && !a.runner.Site.ManageYAML {
 			door.Obstacle = "the agent may not edit cassandra-env.sh"

@@ -171,7 +171,7 @@ func (s *Service) checkMedusaOrder(ctx context.Context, o Order) (*Draft, error)
 	if err != nil {
 		return nil, err
 	}
-	at := slices.IndexFunc(nodes, func(n registry.NodeFacts) bool { return n.Name == o.Spec.Owner && n.Instance.GetHasMedusa() })
+	at := slices.IndexFunc(nodes, func(n registry.Reported) bool { return n.Name == o.Spec.Owner && n.Instance.GetHasMedusa() })
 	if at < 0 {
 		return nil, fault.New(fault.Refused, "no-medusa", "%s has not reported Medusa", resource.Last(o.Spec.Owner)).
 			Do("wait for the agent's next report")
@@ -250,7 +250,7 @@ func (s *Service) sweepCluster(ctx context.Context, cluster string, bundles []bu
 		return fmt.Errorf("read the nodes of %s: %w", cluster, err)
 	}
 
-	byName := map[string]registry.NodeFacts{}
+	byName := map[string]registry.Reported{}
 	for _, n := range nodes {
 		byName[n.Name] = n
 	}
@@ -290,16 +290,16 @@ func (s *Service) revokeEnded(ctx context.Context, b bundle.Bundle, ends []remov
 }
 
 // whyUnused returns "" for a node that cannot tell, such as one whose agent cannot read medusa.ini now.
-func whyUnused(n registry.NodeFacts, age time.Duration) string {
+func whyUnused(n registry.Reported, age time.Duration) string {
 	if n.State != fleetdb.Active && n.State != fleetdb.Suspended {
 		return "its node was removed, or its agent was revoked"
 	}
 
-	doors := n.Instance.GetMigration().GetDoors()
-	if doors == nil || age < unusedFor {
+	reported := n.Instance.GetMigration().GetDoors()
+	if reported == nil || age < unusedFor {
 		return ""
 	}
-	if doors.Medusa == nil || doors.Medusa.IsRead && !doors.Medusa.UsesAgentFiles {
+	if reported.Medusa == nil || reported.Medusa.IsRead && !reported.Medusa.UsesAgentFiles {
 		return "Medusa no longer uses it"
 	}
 	return ""

@@ -92,9 +92,9 @@ func (s *Service) targetOf(ctx context.Context, spec bundle.Spec) (target, error
 	return t, nil
 }
 
-func (s *Service) activeNodes(ctx context.Context, cluster string) ([]registry.NodeFacts, error) {
+func (s *Service) activeNodes(ctx context.Context, cluster string) ([]registry.Reported, error) {
 	nodes, err := s.Fleet.Facts(ctx, cluster)
-	return slices.DeleteFunc(nodes, func(n registry.NodeFacts) bool { return n.State != "active" || n.Instance.GetDatacenter() == "" }), err
+	return slices.DeleteFunc(nodes, func(n registry.Reported) bool { return n.State != "active" || n.Instance.GetDatacenter() == "" }), err
 }
 
 // chooseGateway returns the gateway that a bundle names, or else the first one that fits its data centre. Drivers take
@@ -115,7 +115,7 @@ func chooseGateway(all []gateway.Gateway, spec bundle.Spec) (gateway.Gateway, er
 }
 
 // contactPoints returns nodes of a data centre, which defaults to the first by name.
-func contactPoints(nodes []registry.NodeFacts, datacenter string) (string, []bundlefile.Address, error) {
+func contactPoints(nodes []registry.Reported, datacenter string) (string, []bundlefile.Address, error) {
 	var known []string
 	for _, n := range nodes {
 		known = append(known, n.Instance.Datacenter)
@@ -139,18 +139,18 @@ func contactPoints(nodes []registry.NodeFacts, datacenter string) (string, []bun
 	return datacenter, out, nil
 }
 
-func hostOf(n registry.NodeFacts) string {
+func hostOf(n registry.Reported) string {
 	return bundlefile.Host(n.Names.All(), n.Instance.BroadcastRpcAddress, n.Instance.RpcAddress)
 }
 
 // NoGateway is the warning about a file that works only for direct connections.
 const NoGateway = "the cluster has no gateway, so this file works only for direct connections; see `csm gateway create`"
 
-func warningsOf(g gateway.Gateway, nodes []registry.NodeFacts) (warnings []string) {
+func warningsOf(g gateway.Gateway, nodes []registry.Reported) (warnings []string) {
 	if g.Name == "" {
 		warnings = append(warnings, NoGateway)
 	}
-	if slices.ContainsFunc(nodes, func(n registry.NodeFacts) bool {
+	if slices.ContainsFunc(nodes, func(n registry.Reported) bool {
 		return slices.ContainsFunc(n.Stores, func(s *agentv1.StoreFacts) bool { return s.State == agentv1.InstallState_INSTALL_STATE_FOREIGN })
 	}) {
 		warnings = append(warnings, "some nodes still serve a certificate of another CA, which this file does not trust; take the ring over first")
@@ -164,7 +164,7 @@ func warningsOf(g gateway.Gateway, nodes []registry.NodeFacts) (warnings []strin
 
 // internodeAcceptsBundles reports whether a bundle's certificate opens a node's internode port. That certificate names
 // no address, so endpoint verification refuses it.
-func internodeAcceptsBundles(n registry.NodeFacts) bool {
+func internodeAcceptsBundles(n registry.Reported) bool {
 	return !n.Instance.GetInternode().GetEndpointVerification() &&
 		slices.ContainsFunc(n.Instance.Findings, func(f *agentv1.Finding) bool { return f.Code == "internode-accepts-applications" })
 }

@@ -49,16 +49,16 @@ func TestABundleGetsTheGatewayOfItsDatacenter(t *testing.T) {
 	}
 }
 
-func node(datacenter, name string) registry.NodeFacts {
-	return registry.NodeFacts{Names: nodenames.Names{DNS: strings.Fields(name)},
+func node(datacenter, name string) registry.Reported {
+	return registry.Reported{Names: nodenames.Names{DNS: strings.Fields(name)},
 		Instance: &agentv1.InstanceFacts{Datacenter: datacenter, NativePort: 9042}}
 }
 
 func TestContactPointsAreInOneDatacenter(t *testing.T) {
 	t.Parallel()
-	ring := []registry.NodeFacts{node("dc2", "c"), node("dc1", "a"), node("dc1", ""), node("dc1", "b")}
+	ring := []registry.Reported{node("dc2", "c"), node("dc1", "a"), node("dc1", ""), node("dc1", "b")}
 	for _, c := range []struct {
-		nodes            []registry.NodeFacts
+		nodes            []registry.Reported
 		datacenter, want string
 	}{
 		{ring, "dc1", "dc1 [a:9042 b:9042]"},
@@ -95,25 +95,25 @@ func TestAContactPointIsANameInTheNodesCertificate(t *testing.T) {
 
 func TestABundleWarnsOfARingThatItDoesNotFit(t *testing.T) {
 	t.Parallel()
-	open := func(verifies bool) func(*registry.NodeFacts, *gateway.Gateway) {
-		return func(n *registry.NodeFacts, _ *gateway.Gateway) {
+	open := func(verifies bool) func(*registry.Reported, *gateway.Gateway) {
+		return func(n *registry.Reported, _ *gateway.Gateway) {
 			n.Instance.Findings = []*agentv1.Finding{{Code: "internode-accepts-applications"}}
 			n.Instance.Internode = &agentv1.TLSSection{EndpointVerification: verifies}
 		}
 	}
 	for _, c := range []struct {
-		change  func(*registry.NodeFacts, *gateway.Gateway)
+		change  func(*registry.Reported, *gateway.Gateway)
 		warning string
 		warns   bool
 	}{
-		{func(_ *registry.NodeFacts, g *gateway.Gateway) { g.Name = "" }, "no gateway", true},
-		{func(n *registry.NodeFacts, _ *gateway.Gateway) {
+		{func(_ *registry.Reported, g *gateway.Gateway) { g.Name = "" }, "no gateway", true},
+		{func(n *registry.Reported, _ *gateway.Gateway) {
 			n.Stores = []*agentv1.StoreFacts{{State: agentv1.InstallState_INSTALL_STATE_FOREIGN}}
 		}, "another CA", true},
 		{open(false), "internode port", true},
 		{open(true), "internode port", false},
 	} {
-		nodes, g := []registry.NodeFacts{node("dc1", "a"), node("dc1", "b")}, gateway.Gateway{Name: "main"}
+		nodes, g := []registry.Reported{node("dc1", "a"), node("dc1", "b")}, gateway.Gateway{Name: "main"}
 		c.change(&nodes[1], &g)
 		if got := strings.Join(warningsOf(g, nodes), "|"); strings.Contains(got, c.warning) != c.warns {
 			t.Errorf("warnings %q, want %q to be %t", got, c.warning, c.warns)

@@ -26,7 +26,7 @@ func joinPlainPods(u user) {
 	plain := nodeconfig.Settings{Authenticator: nodeconfig.NoLogins, Access: nodeconfig.Access{Authorizer: nodeconfig.NoPermissions},
 		Internode: nodeconfig.Internode{Mode: "none", ClientAuth: "false"}, Client: nodeconfig.Client{ClientAuth: "false"}}
 	doors := &agentv1.DoorFacts{FollowsManifest: true, Listeners: &agentv1.ListenerFacts{}}
-	for _, name := range protection.Doors {
+	for _, name := range protection.Conditional {
 		doors.Doors = append(doors.Doors, &agentv1.Door{Name: name})
 	}
 

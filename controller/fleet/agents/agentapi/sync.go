@@ -262,8 +262,8 @@ func (p *pusher) handleMessage(ctx context.Context, r received) error {
 		return nil
 	}
 	p.pending = report
-	if look := m.GetInstance().GetHealth().GetLook(); look > p.answered { // record it at once: a wave waits for it
-		p.answered, p.reportedAt = look, time.Time{}
+	if seq := m.GetInstance().GetHealth().GetLook(); seq > p.answered { // record it at once: a wave waits for it
+		p.answered, p.reportedAt = seq, time.Time{}
 	}
 	if step := m.GetInstance().GetMigration().GetStep(); step > p.finished &&
 		m.Instance.Migration.Phase == agentv1.StepPhase_STEP_PHASE_DONE { // record it at once: the next restart waits for it

@@ -22,7 +22,7 @@ import (
 
 // Quorum is the router's view of the controllers. *consensus.Node implements it.
 type Quorum interface {
-	Doors() []consensus.Door
+	AgentEndpoints() []consensus.AgentEndpoint
 	Answers(controller string) bool
 	Age() time.Duration
 	Dial(ctx context.Context, controller string) (grpc.ClientConnInterface, error)
@@ -80,9 +80,9 @@ func (r *Router) Serves(tenant string) bool {
 
 // Ready returns the holders that answer, are unsealed and follow a leader, by name.
 func (r *Router) Ready(b keyring.Binding) []string {
-	doors := r.Quorum.Doors()
+	endpoints := r.Quorum.AgentEndpoints()
 	return slices.DeleteFunc(slices.Clone(b.Holders), func(name string) bool {
-		return !slices.ContainsFunc(doors, func(d consensus.Door) bool { return d.Name == name && d.Ready })
+		return !slices.ContainsFunc(endpoints, func(d consensus.AgentEndpoint) bool { return d.Name == name && d.Ready })
 	})
 }
 

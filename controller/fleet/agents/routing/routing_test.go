@@ -94,11 +94,11 @@ func (c *controller) Issue(_ context.Context, r issuance.Request) (*issuance.Iss
 	return &issuance.Issued{Name: fmt.Sprint(c.name, " ", r.Tenant, " ", r.Template, " ", r.Names.DNS)}, nil
 }
 
-func (c *controller) Doors() (doors []consensus.Door) {
+func (c *controller) AgentEndpoints() (endpoints []consensus.AgentEndpoint) {
 	for name, other := range c.all {
-		doors = append(doors, consensus.Door{Name: name, Ready: other.ready})
+		endpoints = append(endpoints, consensus.AgentEndpoint{Name: name, Ready: other.ready})
 	}
-	return doors
+	return endpoints
 }
 
 func (c *controller) Answers(name string) bool { return c.all[name].ready }
@@ -190,7 +190,7 @@ func TestOneHolderDoesTheLeadersWorkForABoundTenant(t *testing.T) {
 	us1, eu1, eu2 := start(t)
 	want := func(c *controller, covered string) {
 		t.Helper()
-		ctx, cancel := c.router.WhileOnDuty(t.Context())
+		ctx, cancel := c.router.WhileAssigned(t.Context())
 		defer cancel()
 		var got []string
 		for _, name := range []string{"system/channels/mail", "tenants/shop", "tenants/bank"} {

@@ -135,12 +135,12 @@ func dropStore(a *state.Apply, r *row, d *resultsv1.RolloutStep_Dropping) error 
 }
 
 func requestHealth(a *state.Apply, r *row, wave int) (err error) {
-	if r.look, err = registry.AskHealth(a, r.spec.Cluster); err != nil {
+	if r.healthSeq, err = registry.AskHealth(a, r.spec.Cluster); err != nil {
 		return err
 	}
 
-	r.lookWave = wave
-	_, err = a.Exec(`UPDATE rollouts SET look = ?, look_wave = ? WHERE name = ?`, r.look, r.lookWave, r.name)
+	r.healthWave = wave
+	_, err = a.Exec(`UPDATE rollouts SET look = ?, look_wave = ? WHERE name = ?`, r.healthSeq, r.healthWave, r.name)
 	return err
 }
 

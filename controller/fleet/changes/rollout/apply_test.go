@@ -149,33 +149,33 @@ func TestUnsafeCommandsAreRefusedHoweverTheyAreAsked(t *testing.T) {
 func TestWhoWaitsForTheRingHasItLookedAtAgain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
-	look := func() uint64 {
+	readSeq := func() uint64 {
 		t.Helper()
 		h, err := w.fleet.Health(ctx, cluster)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return h.Look
+		return h.HealthSeq
 	}
 	w.gossip(func(id []byte, m *agentv1.RingMember) { m.Up = string(id) != string(w.nodes[2].id) })
 	w.start(w.spec())
 	w.tick()
-	first := look()
+	first := readSeq()
 	if first == 0 {
 		t.Fatal("no prober was asked")
 	}
-	if w.tick(); look() != first {
+	if w.tick(); readSeq() != first {
 		t.Error("asked again at once")
 	}
 	w.log.Clock.Advance(ring.HealthRequestInterval)
-	if w.tick(); look() == first {
+	if w.tick(); readSeq() == first {
 		t.Error("not asked again after a minute")
 	}
 	w.gossip(func([]byte, *agentv1.RingMember) {})
 	w.tick()
-	last := look()
+	last := readSeq()
 	w.log.Clock.Advance(ring.HealthRequestInterval)
-	if w.tick(); look() != last {
+	if w.tick(); readSeq() != last {
 		t.Error("asked although the ring holds nothing")
 	}
 }
@@ -247,9 +247,9 @@ func TestAgentsAwayAndCassandraDownHoldTheWaveToo(t *testing.T) {
 		first.must(err)
 		return h
 	}
-	before := health().Look
+	before := health().HealthSeq
 	w.log.Clock.Advance(ring.HealthRequestInterval)
-	if w.tick(); health().Look == before {
+	if w.tick(); health().HealthSeq == before {
 		t.Error("an agent is away, perhaps its host, and no prober is asked whether the member is up")
 	}
 	first.must(first.connect())

@@ -105,7 +105,7 @@ func (r row) nodeIndex(now time.Time) derived.Index {
 			if err != nil {
 				return nil, err
 			}
-			nodes, err := storeupdate.Standings(ctx, q, r.spec.Cluster, now)
+			nodes, err := storeupdate.NodeStatuses(ctx, q, r.spec.Cluster, now)
 			for i := range nodes {
 				nodes[i].Claim = nil // claims expire without a write, so decisiveNodes adds their nodes
 			}
@@ -114,7 +114,7 @@ func (r row) nodeIndex(now time.Time) derived.Index {
 }
 
 // markNodes labels nodes for decisiveNodes. It is pure.
-func (r row) markNodes(stores []storeRow, nodes []storeupdate.Standing) (out []derived.Mark) {
+func (r row) markNodes(stores []storeRow, nodes []storeupdate.NodeStatus) (out []derived.Mark) {
 	mark := func(label, node string) { out = append(out, derived.Mark{Label: label, Child: node}) }
 	for _, n := range nodes {
 		if isUnavailable(n) {
@@ -138,9 +138,9 @@ func (r row) markNodes(stores []storeRow, nodes []storeupdate.Standing) (out []d
 	return out
 }
 
-func isUnavailable(n storeupdate.Standing) bool {
+func isUnavailable(n storeupdate.NodeStatus) bool {
 	switch {
-	case slices.ContainsFunc(n.Stores, func(s storeupdate.StoreStanding) bool { return s.Unproved }):
+	case slices.ContainsFunc(n.Stores, func(s storeupdate.StoreStatus) bool { return s.Unproved }):
 		return true
 	case n.Incarnation == 0: // it has never joined
 		return false

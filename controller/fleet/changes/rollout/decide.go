@@ -22,8 +22,8 @@ const (
 	Gone     = "gone"   // it no longer matches the plan
 )
 
-// Node holds the facts about one node that decisions depend on.
-type Node struct {
+// Participant holds the facts about one node that decisions depend on.
+type Participant struct {
 	Name   string
 	Wave   int
 	Phase  string
@@ -52,7 +52,7 @@ type Facts struct {
 	State string
 	// Note explains why the rollout is paused, halted or aborting.
 	Note  string
-	Nodes []Node
+	Nodes []Participant
 	// Failures counts the failures since the start or the last resume.
 	Failures int
 	// Outside lists the nodes that are moving or unproved outside this rollout.
@@ -64,8 +64,8 @@ type Facts struct {
 	away []string
 	// Freeze is the freeze of the cluster or a wider scope, if any.
 	Freeze *Reason
-	// Looked is true if a health check was requested for the next wave.
-	Looked bool
+	// AskedHealth is true if a health check was requested for the next wave.
+	AskedHealth bool
 	// gone is true if a node no longer matches the plan and the rows do not reflect that yet.
 	gone bool
 	// storesReleasedNotes is true until the upgrade from 1.2.0 is finalized.
@@ -77,12 +77,12 @@ type Do string
 
 // Kinds of actions.
 const (
-	Wait   Do = "wait"
-	Look   Do = "look" // ask the agents to check the ring now
-	Open   Do = "open"
-	Halt   Do = "halt"
-	Finish Do = "finish"
-	Abort  Do = "abort" // all moves of an aborting rollout have ended
+	Wait      Do = "wait"
+	AskHealth Do = "look" // ask the agents to check the ring now
+	Open      Do = "open"
+	Halt      Do = "halt"
+	Finish    Do = "finish"
+	Abort     Do = "abort" // all moves of an aborting rollout have ended
 )
 
 // Action is the result of decide.
@@ -115,7 +115,7 @@ func decide(f Facts) (Action, []Reason) {
 	if wave < 0 {
 		return Action{Do: Finish}, nil
 	}
-	var pending []Node
+	var pending []Participant
 	for _, n := range f.Nodes {
 		if n.Wave == wave && n.Phase == Pending {
 			pending = append(pending, n)
@@ -132,8 +132,8 @@ func decide(f Facts) (Action, []Reason) {
 	if len(reasons) > 0 {
 		return Action{Do: Wait}, append(reasons, busy...)
 	}
-	if !begun && !f.Looked {
-		return Action{Do: Look}, nil
+	if !begun && !f.AskedHealth {
+		return Action{Do: AskHealth}, nil
 	}
 	slots := f.currentWidth() - f.inFlight()
 	if slots <= 0 {
@@ -205,15 +205,19 @@ func (f Facts) currentWave() (wave int, begun bool) {
 		}
 	}
 
-	begun = slices.ContainsFunc(f.Nodes, func(n Node) bool { return n.Wave == wave && n.hasBegun() })
+	begun = slices.ContainsFunc(f.Nodes, func(n Participant) bool { return n.Wave == wave && n.hasBegun() })
 	return wave, begun
 }
 
-func (n Node) hasBegun() bool { return n.Phase != Pending && n.Phase != Gone }
+func (n Participant) hasBegun() bool { return n.Phase != Pending && n.Phase != Gone }
 
-func (n Node) isFinished() bool { return n.Phase == Proved || n.Phase == Failed || n.Phase == Gone }
+func (n Participant) isFinished() bool {
+	return n.Phase == Proved || n.Phase == Failed || n.Phase == Gone
+}
 
-func (n Node) isInFlight() bool { return n.Phase == Told || n.Phase == Moving || n.Phase == Unproved }
+func (n Participant) isInFlight() bool {
+	return n.Phase == Told || n.Phase == Moving || n.Phase == Unproved
+}
 
 // currentWidth returns how many nodes may move at once now.
 func (f Facts) currentWidth() int {
@@ -296,7 +300,7 @@ func (f Facts) bakeReasons(wave int) []Reason {
 }
 
 // heldReasons returns why a node cannot begin although it is its turn.
-func (n Node) heldReasons() []Reason {
+func (n Participant) heldReasons() []Reason {
 	switch {
 	case n.Frozen != "":
 		return []Reason{NodeReason("frozen", n.Name, cause.Cause{Code: cause.NodeFrozen, Detail: n.Frozen})}

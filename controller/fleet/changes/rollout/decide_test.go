@@ -9,14 +9,14 @@ import (
 
 var noon = time.Date(2026, time.March, 2, 12, 0, 0, 0, time.UTC) // a Monday
 
-func node(name string, wave int, phase string) Node {
-	return Node{Name: "tenants/default/clusters/prod/nodes/" + name, Wave: wave, Phase: phase, Since: noon.Add(-time.Hour),
+func node(name string, wave int, phase string) Participant {
+	return Participant{Name: "tenants/default/clusters/prod/nodes/" + name, Wave: wave, Phase: phase, Since: noon.Add(-time.Hour),
 		Canary: wave == 0}
 }
 
 // three is a canary and a wave of two.
-func three(phases ...string) []Node {
-	return []Node{node("n1", 0, phases[0]), node("n2", 1, phases[1]), node("n3", 1, phases[2])}
+func three(phases ...string) []Participant {
+	return []Participant{node("n1", 0, phases[0]), node("n2", 1, phases[1]), node("n3", 1, phases[2])}
 }
 
 func TestWhatComesNextIsDecidedByTheFactsAlone(t *testing.T) {
@@ -30,10 +30,14 @@ func TestWhatComesNextIsDecidedByTheFactsAlone(t *testing.T) {
 		reasons []string // codes
 	}{
 		{"the canary goes first, alone", Facts{Nodes: three(Pending, Pending, Pending)}, Open, "n1", nil},
-		{"the ring is not looked at yet", Facts{Nodes: three(Pending, Pending, Pending)}, Look, "", nil},
+		{"the ring is not looked at yet", Facts{Nodes: three(Pending, Pending, Pending)}, AskHealth, "", nil},
 		{"within a wave it is not looked at again: not looked", Facts{Nodes: three(Proved, Proved, Pending)}, Open, "n3", nil},
 		{"its neighbours hold something against it",
-			Facts{Nodes: func() []Node { n := three(Pending, Pending, Pending); n[0].Ring = []Reason{{Code: "busy"}}; return n }()},
+			Facts{Nodes: func() []Participant {
+				n := three(Pending, Pending, Pending)
+				n[0].Ring = []Reason{{Code: "busy"}}
+				return n
+			}()},
 			Wait, "", []string{"busy"}},
 		{"a wave waits for the one before", Facts{Nodes: three(Moving, Pending, Pending)}, Wait, "", []string{"moving"}},
 		{"told is not done", Facts{Nodes: three(Told, Pending, Pending)}, Wait, "", []string{"told"}},
@@ -54,7 +58,7 @@ func TestWhatComesNextIsDecidedByTheFactsAlone(t *testing.T) {
 		{"a failure within the budget",
 			Facts{Nodes: three(Proved, Failed, Pending), Failures: 1, Spec: Spec{Width: 1, FailureBudget: 1}}, Open, "n3", nil},
 		{"who can go neither way halts whatever the budget",
-			Facts{Nodes: func() []Node { n := three(Proved, Failed, Pending); n[1].Broken = true; return n }(), Failures: 1,
+			Facts{Nodes: func() []Participant { n := three(Proved, Failed, Pending); n[1].Broken = true; return n }(), Failures: 1,
 				Spec: Spec{Width: 1, FailureBudget: 5}}, Halt, "", nil},
 		{"all proved", Facts{Nodes: three(Proved, Proved, Proved)}, Finish, "", nil},
 		{"all at their end", Facts{Nodes: three(Proved, Gone, Failed), Failures: 1, Spec: Spec{Width: 1, FailureBudget: 1}},
@@ -83,15 +87,15 @@ func TestWhatComesNextIsDecidedByTheFactsAlone(t *testing.T) {
 		{"before its time", Facts{Nodes: three(Pending, Pending, Pending), Spec: Spec{Width: 1, Start: noon.Add(time.Minute)}},
 			Wait, "", []string{"scheduled"}},
 		{"a proved node that fell back holds the others",
-			Facts{Nodes: func() []Node { n := three(Proved, Pending, Pending); n[0].Fallen = true; return n }()}, Wait, "",
+			Facts{Nodes: func() []Participant { n := three(Proved, Pending, Pending); n[0].Fallen = true; return n }()}, Wait, "",
 			[]string{"fell-back"}},
 		{"an agent that is away is passed over",
-			Facts{Nodes: func() []Node { n := three(Proved, Pending, Pending); n[1].Unable = "away"; return n }()}, Open, "n3", nil},
+			Facts{Nodes: func() []Participant { n := three(Proved, Pending, Pending); n[1].Unable = "away"; return n }()}, Open, "n3", nil},
 		{"an agent that is away is waited for in the end",
-			Facts{Nodes: func() []Node { n := three(Proved, Pending, Proved); n[1].Unable = "away"; return n }()}, Wait, "",
+			Facts{Nodes: func() []Participant { n := three(Proved, Pending, Proved); n[1].Unable = "away"; return n }()}, Wait, "",
 			[]string{"agent"}},
 		{"a frozen node is waited for",
-			Facts{Nodes: func() []Node { n := three(Proved, Pending, Proved); n[1].Frozen = "frozen"; return n }()}, Wait,
+			Facts{Nodes: func() []Participant { n := three(Proved, Pending, Proved); n[1].Frozen = "frozen"; return n }()}, Wait,
 			"", []string{"frozen"}},
 		{"paused", Facts{State: Paused, Nodes: three(Proved, Moving, Pending)}, Wait, "", []string{"paused", "moving"}},
 		{"halted", Facts{State: Halted, Nodes: three(Proved, Failed, Pending)}, Wait, "", []string{"halted"}},
@@ -107,7 +111,7 @@ func TestWhatComesNextIsDecidedByTheFactsAlone(t *testing.T) {
 			if f.State == "" {
 				f.State = Running
 			}
-			f.Looked = !strings.Contains(tt.name, "not looked")
+			f.AskedHealth = !strings.Contains(tt.name, "not looked")
 			if f.Spec.Width == 0 {
 				f.Spec.Width = 1
 			}

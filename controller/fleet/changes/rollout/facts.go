@@ -19,7 +19,7 @@ import (
 // sources holds the rows from which Facts was built.
 type sources struct {
 	stores []storeRow
-	nodes  []storeupdate.Standing
+	nodes  []storeupdate.NodeStatus
 }
 
 // factsOf reads all inputs of a rollout's next decision.
@@ -29,7 +29,7 @@ func factsOf(ctx context.Context, q state.Querier, r row, now time.Time) (Facts,
 	if err != nil {
 		return f, sources{}, err
 	}
-	nodes, err := storeupdate.Standings(ctx, q, r.spec.Cluster, now)
+	nodes, err := storeupdate.NodeStatuses(ctx, q, r.spec.Cluster, now)
 	if err != nil {
 		return f, sources{}, err
 	}
@@ -72,7 +72,7 @@ func (f *Facts) relaxForRollback() {
 // because it cannot log in, only the reported gossip is used.
 func (f *Facts) readHealth(ctx context.Context, q state.Querier, r row) error {
 	wave, begun := f.currentWave()
-	f.Looked = r.lookWave == wave
+	f.AskedHealth = r.healthWave == wave
 	if wave < 0 || f.State != Running && f.State != RollingBack {
 		return nil
 	}
@@ -93,15 +93,15 @@ func (f *Facts) readHealth(ctx context.Context, q state.Querier, r row) error {
 		return err
 	}
 	need := ring.Need{Without: f.away}
-	if f.Looked && anyHealthReported(h) {
-		need.Look = r.look
+	if f.AskedHealth && anyHealthReported(h) {
+		need.HealthSeq = r.healthSeq
 	}
 	weighed := h.Weigh(need)
 	for _, n := range next {
 		for _, x := range weighed.Holds(n.Name) {
 			switch {
 			case x.Code == "replica-down" || x.Code == "ring-moving": // the gates handle these and know how many may be down
-			case x.Code == "health-unknown" && (need.Look == 0 || begun): // no agent reports health, or it was checked when the wave began
+			case x.Code == "health-unknown" && (need.HealthSeq == 0 || begun): // no agent reports health, or it was checked when the wave began
 			case f.Spec.waives(x.Code):
 			default:
 				n.Ring = append(n.Ring, Reason{Code: x.Code, Node: n.Name, Cause: x.Cause})
@@ -116,7 +116,7 @@ const spareCandidates = 4
 
 // pickCandidates returns the nodes of a wave that may begin next: those in phase Told, and a few more pending nodes than
 // the width. It marks the rest of a large rack as Later.
-func (f *Facts) pickCandidates(wave int) (out []*Node) {
+func (f *Facts) pickCandidates(wave int) (out []*Participant) {
 	places := f.Spec.Width + spareCandidates
 	for i := range f.Nodes {
 		n := &f.Nodes[i]
@@ -144,12 +144,12 @@ func anyHealthReported(h ring.RingHealth) bool {
 }
 
 // nodesOf joins a rollout's stores with their status. A node has the phase of its least advanced store. It is pure.
-func nodesOf(stores []storeRow, nodes []storeupdate.Standing, canary bool) (out []Node) {
-	byName := standingOf(nodes)
+func nodesOf(stores []storeRow, nodes []storeupdate.NodeStatus, canary bool) (out []Participant) {
+	byName := indexStatuses(nodes)
 	out = slices.Grow(out, len(stores))
 	for _, x := range stores {
 		p, fallen := phaseOf(x, byName.of(x.node))
-		n := Node{Name: x.node, Wave: x.wave, Phase: p, Since: state.Time(x.sinceMs), Detail: x.detail,
+		n := Participant{Name: x.node, Wave: x.wave, Phase: p, Since: state.Time(x.sinceMs), Detail: x.detail,
 			Broken: x.state == storeBroken, Fallen: fallen, Canary: canary && x.wave == 0}
 		if s, ok := byName[x.node]; ok {
 			n.Unable = whyUnable(*s)
@@ -166,11 +166,11 @@ func nodesOf(stores []storeRow, nodes []storeupdate.Standing, canary bool) (out 
 	return out
 }
 
-// standings finds nodes by name.
-type standings map[string]*storeupdate.Standing
+// statusByNode finds nodes by name.
+type statusByNode map[string]*storeupdate.NodeStatus
 
-func standingOf(nodes []storeupdate.Standing) standings {
-	out := make(standings, len(nodes))
+func indexStatuses(nodes []storeupdate.NodeStatus) statusByNode {
+	out := make(statusByNode, len(nodes))
 	for i := range nodes {
 		out[nodes[i].Node] = &nodes[i]
 	}
@@ -178,16 +178,16 @@ func standingOf(nodes []storeupdate.Standing) standings {
 }
 
 // of returns a node's status, or the zero value if the node no longer exists.
-func (s standings) of(node string) storeupdate.Standing {
+func (s statusByNode) of(node string) storeupdate.NodeStatus {
 	if n := s[node]; n != nil {
 		return *n
 	}
-	return storeupdate.Standing{}
+	return storeupdate.NodeStatus{}
 }
 
 // phaseOf derives a store's phase from its status.
-func phaseOf(x storeRow, n storeupdate.Standing) (phase string, fallen bool) {
-	var s storeupdate.StoreStanding
+func phaseOf(x storeRow, n storeupdate.NodeStatus) (phase string, fallen bool) {
+	var s storeupdate.StoreStatus
 	for _, st := range n.Stores {
 		if st.Store == x.store {
 			s = st
@@ -213,7 +213,7 @@ func phaseOf(x storeRow, n storeupdate.Standing) (phase string, fallen bool) {
 }
 
 // worseOf merges the states of two stores of one node, keeping the worse one.
-func worseOf(a, b Node) Node {
+func worseOf(a, b Participant) Participant {
 	order := map[string]int{Failed: 0, Unproved: 1, Moving: 2, Told: 3, Pending: 4, Gone: 5, Proved: 6}
 	out := a
 	if order[b.Phase] < order[a.Phase] {
@@ -228,7 +228,7 @@ func worseOf(a, b Node) Node {
 }
 
 // readSurroundings reads the facts from outside the rollout: the ring, freezes and other moves.
-func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []storeupdate.Standing) error {
+func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []storeupdate.NodeStatus) error {
 	z, err := freeze.At(ctx, q, f.Spec.Cluster, f.Now)
 	if err != nil {
 		return err
@@ -247,11 +247,11 @@ func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []s
 }
 
 // addRingReasons turns the ring's membership and the agents' own status into reasons. It is pure.
-func (f *Facts) addRingReasons(r ring.Membership, nodes []storeupdate.Standing) {
+func (f *Facts) addRingReasons(r ring.Membership, nodes []storeupdate.NodeStatus) {
 	for _, d := range r.Doubts {
 		f.Unknown = append(f.Unknown, Reason{Code: "ring-" + d.Code, Cause: d.Cause})
 	}
-	byName := standingOf(nodes)
+	byName := indexStatuses(nodes)
 	for _, m := range r.Members {
 		name := m.Node
 		reason := func(code string, why cause.Code) Reason {
@@ -280,7 +280,7 @@ func (f *Facts) addRingReasons(r ring.Membership, nodes []storeupdate.Standing) 
 }
 
 // addOutsideMoves finds the nodes that are moving or unproved outside this rollout. It is pure.
-func (f *Facts) addOutsideMoves(nodes []storeupdate.Standing) {
+func (f *Facts) addOutsideMoves(nodes []storeupdate.NodeStatus) {
 	mine := map[string]bool{}
 	for _, n := range f.Nodes {
 		if n.isInFlight() {
@@ -306,7 +306,7 @@ func (f *Facts) addOutsideMoves(nodes []storeupdate.Standing) {
 }
 
 // isFirstInstall reports whether a node is installing before Cassandra's first start, which cannot harm the ring.
-func isFirstInstall(n storeupdate.Standing) bool {
+func isFirstInstall(n storeupdate.NodeStatus) bool {
 	for _, s := range n.Stores {
 		if s.State != agentv1.InstallState_INSTALL_STATE_ABSENT && s.State != agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN {
 			return false

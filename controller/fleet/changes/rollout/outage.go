@@ -16,7 +16,7 @@ type Outage struct {
 }
 
 // OutageOf joins the outages of a plan with restarts.
-func OutageOf(p ring.Picture, outages []string) Outage {
+func OutageOf(p ring.Topology, outages []string) Outage {
 	if len(outages) == 0 {
 		return Outage{Text: p.NoOutage()}
 	}
@@ -24,7 +24,7 @@ func OutageOf(p ring.Picture, outages []string) Outage {
 }
 
 // RestartOutage says what it costs to restart each node in turn, with the settings that it runs.
-func RestartOutage(p ring.Picture, nodes []storeupdate.Standing) Outage {
+func RestartOutage(p ring.Topology, nodes []storeupdate.NodeStatus) Outage {
 	var names, logins []string
 	for _, n := range nodes {
 		if !n.Met {

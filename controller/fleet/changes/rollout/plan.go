@@ -70,8 +70,8 @@ type Left struct {
 }
 
 // nodesForPlan reads the nodes for a plan. A pushed node counts as connected, because the rollout starts its agent.
-func nodesForPlan(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]storeupdate.Standing, error) {
-	nodes, err := storeupdate.Standings(ctx, q, cluster, now)
+func nodesForPlan(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]storeupdate.NodeStatus, error) {
+	nodes, err := storeupdate.NodeStatuses(ctx, q, cluster, now)
 	if err != nil {
 		return nil, err
 	}
@@ -107,11 +107,11 @@ func planFromState(ctx context.Context, q state.Querier, s Spec, now time.Time) 
 // Pace holds recently measured durations. Zero means unknown.
 //   - Move is the typical time from request to proof, during which a node occupies a slot.
 //   - Slowest is the longest such time. A wave ends with its slowest move.
-//   - Look is the time of one health check by all agents.
+//   - HealthCheck is the time of one health check by all agents.
 //   - Settles maps each node that waits for Cassandra to poll its files to its longest reload delay.
 type Pace struct {
-	Move, Slowest, Look time.Duration
-	Settles             map[string]time.Duration
+	Move, Slowest, HealthCheck time.Duration
+	Settles                    map[string]time.Duration
 }
 
 // paceOf reads the recently measured durations.
@@ -119,7 +119,7 @@ func paceOf(ctx context.Context, q state.Querier, s Spec) (p Pace, err error) {
 	if p.Move, p.Slowest, err = moveDurations(ctx, q, s); err != nil {
 		return p, err
 	}
-	if p.Look, err = ring.HealthResponseTime(ctx, q, s.Cluster); err != nil {
+	if p.HealthCheck, err = ring.HealthResponseTime(ctx, q, s.Cluster); err != nil {
 		return p, err
 	}
 	p.Settles, err = storeupdate.ReloadDelays(ctx, q, s.Cluster)
@@ -127,7 +127,7 @@ func paceOf(ctx context.Context, q state.Querier, s Spec) (p Pace, err error) {
 }
 
 // MakePlan builds a plan from the nodes' status. It is pure.
-func MakePlan(s Spec, nodes []storeupdate.Standing, now time.Time, pace Pace) (Plan, error) {
+func MakePlan(s Spec, nodes []storeupdate.NodeStatus, now time.Time, pace Pace) (Plan, error) {
 	if err := s.check(); err != nil {
 		return Plan{}, err
 	}
@@ -182,7 +182,7 @@ func firstLeft(l []Left) string {
 
 // whyLeftOut returns why a node is excluded, or "". A renewal skips nodes that cannot move now. A rotation step includes
 // them, so that they block the step instead of being forgotten.
-func whyLeftOut(s Spec, n storeupdate.Standing) string {
+func whyLeftOut(s Spec, n storeupdate.NodeStatus) string {
 	switch {
 	case n.Agent == fleetdb.Pending || n.Incarnation == 0:
 		return "no agent has joined"
@@ -190,7 +190,7 @@ func whyLeftOut(s Spec, n storeupdate.Standing) string {
 		return "its agent was revoked"
 	case len(n.Stores) == 0:
 		return "its agent has reported no TLS store"
-	case s.Kind == Back && !slices.ContainsFunc(n.Stores, func(st storeupdate.StoreStanding) bool { return st.Kept }):
+	case s.Kind == Back && !slices.ContainsFunc(n.Stores, func(st storeupdate.StoreStatus) bool { return st.Kept }):
 		return "no certificate of another CA is to come back to it"
 	case s.Owner != "":
 		return ""
@@ -204,7 +204,7 @@ func whyLeftOut(s Spec, n storeupdate.Standing) string {
 }
 
 // whyUnable returns why a node's agent cannot move now, or "" if it can.
-func whyUnable(n storeupdate.Standing) string {
+func whyUnable(n storeupdate.NodeStatus) string {
 	switch {
 	case n.Agent != fleetdb.Active:
 		return "its agent is " + n.Agent
@@ -251,11 +251,11 @@ func groupIntoWaves(s Spec, in []Member) []Wave {
 // only inside the windows.
 func (p *Plan) estimateDuration(now time.Time, pace Pace) {
 	move := cmp.Or(pace.Move, defaultMoveTime)
-	slowest, look := cmp.Or(pace.Slowest, move), cmp.Or(pace.Look, defaultHealthCheckTime)
+	slowest, healthCheck := cmp.Or(pace.Slowest, move), cmp.Or(pace.HealthCheck, defaultHealthCheckTime)
 	c, _ := calendarOf(p.Spec)
 	t := now
 	for i, w := range p.Waves {
-		t = t.Add(look)
+		t = t.Add(healthCheck)
 		waits := pace.pollDelay(w)
 		rounds := (len(w.Nodes) + p.Width - 1) / p.Width
 		for k := range rounds {

@@ -10,11 +10,11 @@ import (
 
 func TestAPlanOfNamedNodesMovesNoOther(t *testing.T) {
 	t.Parallel()
-	var nodes []storeupdate.Standing
+	var nodes []storeupdate.NodeStatus
 	for _, n := range []string{"n1", "n2", "n3"} {
-		nodes = append(nodes, storeupdate.Standing{Node: "tenants/default/clusters/c/nodes/" + n, Incarnation: 1,
+		nodes = append(nodes, storeupdate.NodeStatus{Node: "tenants/default/clusters/c/nodes/" + n, Incarnation: 1,
 			Agent: fleetdb.Active, Mode: "manage", Connected: true, Rack: n,
-			Stores: []storeupdate.StoreStanding{{Store: "node"}}})
+			Stores: []storeupdate.StoreStatus{{Store: "node"}}})
 	}
 	s := DefaultSpec("tenants/default/clusters/c", Renew)
 	for _, n := range []string{"n1", "n2", "n3"} {
@@ -29,15 +29,15 @@ func TestAPlanOfNamedNodesMovesNoOther(t *testing.T) {
 
 func TestAPlanCountsTheLooksAtTheRingBetweenWaves(t *testing.T) {
 	t.Parallel()
-	var nodes []storeupdate.Standing
+	var nodes []storeupdate.NodeStatus
 	for _, n := range []string{"n1", "n2", "n3"} {
-		nodes = append(nodes, storeupdate.Standing{Node: "tenants/default/clusters/c/nodes/" + n, Incarnation: 1,
+		nodes = append(nodes, storeupdate.NodeStatus{Node: "tenants/default/clusters/c/nodes/" + n, Incarnation: 1,
 			Agent: fleetdb.Active, Mode: "manage", Connected: true, Rack: n,
-			Stores: []storeupdate.StoreStanding{{Store: "node"}}})
+			Stores: []storeupdate.StoreStatus{{Store: "node"}}})
 	}
 	s := DefaultSpec("tenants/default/clusters/c", Renew)
 	s.Bake = time.Minute
-	p, err := MakePlan(s, nodes, time.Now(), Pace{Move: 3 * time.Second, Look: 8 * time.Second})
+	p, err := MakePlan(s, nodes, time.Now(), Pace{Move: 3 * time.Second, HealthCheck: 8 * time.Second})
 	if want := 3*(3+8) + 2*60.0; err != nil || p.Seconds != want {
 		t.Errorf("three waves take %v s, not %v: %v", p.Seconds, want, err)
 	}
@@ -45,7 +45,7 @@ func TestAPlanCountsTheLooksAtTheRingBetweenWaves(t *testing.T) {
 	for i := range nodes {
 		nodes[i].Rack = "r1"
 	}
-	if p, err = MakePlan(s, nodes, time.Now(), Pace{Move: 3 * time.Second, Slowest: 5 * time.Second, Look: 8 * time.Second}); err != nil ||
+	if p, err = MakePlan(s, nodes, time.Now(), Pace{Move: 3 * time.Second, Slowest: 5 * time.Second, HealthCheck: 8 * time.Second}); err != nil ||
 		p.Seconds != 8+3+5 {
 		t.Errorf("a wave ends with its slowest node: %v s, %v", p.Seconds, err)
 	}

@@ -150,7 +150,7 @@ func describeNext(f Facts, act Action) string {
 		return "it ends as aborted"
 	}
 	switch act.Do {
-	case Look:
+	case AskHealth:
 		return "the agents look at the ring"
 	case Open:
 		return "it begins with " + shortNameList(act.Nodes)

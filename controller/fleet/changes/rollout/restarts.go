@@ -12,7 +12,7 @@ import (
 // This file exports the waves and gates of rollouts for package securing, which restarts nodes instead of moving stores.
 
 // Waves orders nodes as a rollout does: one canary, then rack by rack.
-func Waves(nodes []storeupdate.Standing) []Wave {
+func Waves(nodes []storeupdate.NodeStatus) []Wave {
 	members := make([]Member, len(nodes))
 	for i, n := range nodes {
 		members[i] = Member{Node: n.Node, Datacenter: n.Datacenter, Rack: n.Rack}
@@ -36,11 +36,11 @@ func IsInWindow(windows []string, now time.Time) bool {
 }
 
 // GateReasons returns the reasons for which a rollout with this spec would let no node begin now.
-func GateReasons(ctx context.Context, q state.Querier, s Spec, nodes []storeupdate.Standing, now time.Time) ([]Reason, error) {
+func GateReasons(ctx context.Context, q state.Querier, s Spec, nodes []storeupdate.NodeStatus, now time.Time) ([]Reason, error) {
 	f := Facts{Now: now, Spec: s, State: Running}
 	err := f.readSurroundings(ctx, q, nodes)
 	return f.gateReasons(), err
 }
 
 // WhyUnable returns why a node's agent cannot act now, or "" if it can.
-func WhyUnable(n storeupdate.Standing) string { return whyUnable(n) }
+func WhyUnable(n storeupdate.NodeStatus) string { return whyUnable(n) }

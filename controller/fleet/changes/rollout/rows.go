@@ -36,9 +36,9 @@ type row struct {
 	failures                            int
 	awaitsMs, createdMs, stateMs, endMs int64
 	revision                            uint64
-	// look is the number of the rollout's newest health request, and lookWave the wave that it was made for.
-	look     uint64
-	lookWave int
+	// healthSeq is the number of the rollout's newest health request, and lookWave the wave that it was made for.
+	healthSeq  uint64
+	healthWave int
 }
 
 const rowColumns = `SELECT name, state, back, spec, plan_hash, reason, note, creator, failures, awaits, awaits_ms, created_ms, state_ms, end_ms, revision, look, look_wave FROM rollouts `
@@ -46,7 +46,7 @@ const rowColumns = `SELECT name, state, back, spec, plan_hash, reason, note, cre
 func scanRow(s state.Scanner) (r row, err error) {
 	var b []byte
 	if err := s.Scan(&r.name, &r.state, &r.back, &b, &r.hash, &r.reason, &r.note, &r.creator, &r.failures, &r.awaits,
-		&r.awaitsMs, &r.createdMs, &r.stateMs, &r.endMs, &r.revision, &r.look, &r.lookWave); err != nil {
+		&r.awaitsMs, &r.createdMs, &r.stateMs, &r.endMs, &r.revision, &r.healthSeq, &r.healthWave); err != nil {
 		return r, err
 	}
 	var w clusterv1.RolloutSpec

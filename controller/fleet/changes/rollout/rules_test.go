@@ -25,7 +25,7 @@ func checkOutcomes(t *testing.T, outcomes map[string]outcome) {
 
 // runningWith returns a running rollout of a canary and a wave of two, one node at a time.
 func runningWith(change func(*Facts), phases ...string) Facts {
-	f := Facts{Now: noon, State: Running, Looked: true, Spec: Spec{Width: 1}, Nodes: three(phases...)}
+	f := Facts{Now: noon, State: Running, AskedHealth: true, Spec: Spec{Width: 1}, Nodes: three(phases...)}
 	change(&f)
 	return f
 }
@@ -58,7 +58,7 @@ func TestANodeBeginsOnlyInItsTurnAndInAFreePlace(t *testing.T) {
 			"[wait busy told]"},
 		"a node whose health is unknown waits":   {next(func(f *Facts) { f.Nodes[1].Later = true }, Proved, Pending, Pending), "[open n3]"},
 		"the lowest wave is first, in any order": {next(func(f *Facts) { f.Nodes[0].Wave = 2 }, Pending, Pending, Pending), "[open n2]"},
-		"a node that left does not begin a wave": {next(func(f *Facts) { f.Looked = false }, Proved, Gone, Pending), "[look]"},
+		"a node that left does not begin a wave": {next(func(f *Facts) { f.AskedHealth = false }, Proved, Gone, Pending), "[look]"},
 		"nor does it prolong the rest": {next(func(f *Facts) { bakes(f); f.Nodes[0].Since = noon }, Gone, Pending, Pending),
 			"[open n2]"},
 		"nor does a node that waits": {next(func(f *Facts) { bakes(f); f.Nodes[2].Since = noon }, Proved, Pending, Pending),
@@ -106,30 +106,30 @@ func TestOnlyARenewalWithoutAPlanNeedsNoWave(t *testing.T) {
 }
 
 func TestEachNodeThatCouldStopAWaveIsRead(t *testing.T) {
-	labels := func(state string, change func(*storeupdate.Standing)) (labels []string) {
-		n := storeupdate.Standing{Node: "n1", Incarnation: 1, Agent: fleetdb.Active, Mode: "manage", Running: true, Connected: true,
-			Stores: []storeupdate.StoreStanding{{Store: "node", Proven: true}}}
+	labels := func(state string, change func(*storeupdate.NodeStatus)) (labels []string) {
+		n := storeupdate.NodeStatus{Node: "n1", Incarnation: 1, Agent: fleetdb.Active, Mode: "manage", Running: true, Connected: true,
+			Stores: []storeupdate.StoreStatus{{Store: "node", Proven: true}}}
 		change(&n)
 
 		x := storeRow{node: "n1", store: "node", incarnation: 1, state: state}
-		for _, mark := range (row{}).markNodes([]storeRow{x}, []storeupdate.Standing{n}) {
+		for _, mark := range (row{}).markNodes([]storeRow{x}, []storeupdate.NodeStatus{n}) {
 			labels = append(labels, mark.Label)
 		}
 		return labels
 	}
-	healthy := func(*storeupdate.Standing) {}
+	healthy := func(*storeupdate.NodeStatus) {}
 
 	checkOutcomes(t, map[string]outcome{
 		"pending":           {labels(storePending, healthy), "[pending/000000]"},
-		"pending and held":  {labels(storePending, func(n *storeupdate.Standing) { n.Hold = "work" }), "[notable]"},
+		"pending and held":  {labels(storePending, func(n *storeupdate.NodeStatus) { n.Hold = "work" }), "[notable]"},
 		"failed":            {labels(storeFailed, healthy), "[notable]"},
 		"proved":            {labels(storeDone, healthy), "[proved/999999]"},
-		"fallen back":       {labels(storeDone, func(n *storeupdate.Standing) { n.Stores[0].Proven = false }), "[notable]"},
+		"fallen back":       {labels(storeDone, func(n *storeupdate.NodeStatus) { n.Stores[0].Proven = false }), "[notable]"},
 		"gone":              {labels(storeGone, healthy), "[]"},
-		"gone and stopped":  {labels(storeGone, func(n *storeupdate.Standing) { n.Running = false }), "[notable]"},
-		"gone and away":     {labels(storeGone, func(n *storeupdate.Standing) { n.Connected = false }), "[notable]"},
-		"gone and unproved": {labels(storeGone, func(n *storeupdate.Standing) { n.Stores[0].Unproved = true }), "[notable]"},
-		"never joined":      {labels(storeGone, func(n *storeupdate.Standing) { *n = storeupdate.Standing{Node: "n1"} }), "[]"},
+		"gone and stopped":  {labels(storeGone, func(n *storeupdate.NodeStatus) { n.Running = false }), "[notable]"},
+		"gone and away":     {labels(storeGone, func(n *storeupdate.NodeStatus) { n.Connected = false }), "[notable]"},
+		"gone and unproved": {labels(storeGone, func(n *storeupdate.NodeStatus) { n.Stores[0].Unproved = true }), "[notable]"},
+		"never joined":      {labels(storeGone, func(n *storeupdate.NodeStatus) { *n = storeupdate.NodeStatus{Node: "n1"} }), "[]"},
 	})
 }
 

@@ -47,7 +47,7 @@ func DecideStart(in *state.Deciding, s Spec, raised []storeupdate.Request) (*res
 	return startOf(in, p, nodes)
 }
 
-func planOf(in *state.Deciding, s Spec, raised []storeupdate.Request) (Plan, []storeupdate.Standing, error) {
+func planOf(in *state.Deciding, s Spec, raised []storeupdate.Request) (Plan, []storeupdate.NodeStatus, error) {
 	if err := fleetdb.ScopeExists(in, s.Cluster); err != nil {
 		return Plan{}, nil, err
 	}
@@ -64,14 +64,14 @@ func planOf(in *state.Deciding, s Spec, raised []storeupdate.Request) (Plan, []s
 	}
 
 	for _, w := range raised {
-		noteRequest(storeupdate.StandingOf(nodes, w.Node), w, in.Index)
+		noteRequest(storeupdate.StatusOf(nodes, w.Node), w, in.Index)
 	}
 	p, err := MakePlan(s, nodes, in.Now, Pace{})
 	return p, nodes, err
 }
 
 // noteRequest makes the changes of storeupdate.Raise to what a plan reads of a node.
-func noteRequest(n *storeupdate.Standing, w storeupdate.Request, generation uint64) {
+func noteRequest(n *storeupdate.NodeStatus, w storeupdate.Request, generation uint64) {
 	n.Stores = slices.Clone(n.Stores) // the state's cache may share them
 	for i := range n.Stores {
 		if s := &n.Stores[i]; s.Store == w.Store {
@@ -80,7 +80,7 @@ func noteRequest(n *storeupdate.Standing, w storeupdate.Request, generation uint
 	}
 }
 
-func startOf(in *state.Deciding, p Plan, nodes []storeupdate.Standing) (*resultsv1.RolloutStart, error) {
+func startOf(in *state.Deciding, p Plan, nodes []storeupdate.NodeStatus) (*resultsv1.RolloutStart, error) {
 	spec, err := p.marshal()
 	if err != nil {
 		return nil, err
@@ -108,8 +108,8 @@ func startOf(in *state.Deciding, p Plan, nodes []storeupdate.Standing) (*results
 }
 
 // storesByName indexes the status of a cluster's stores by their full names.
-func storesByName(nodes []storeupdate.Standing) map[string]storeupdate.StoreStanding {
-	out := map[string]storeupdate.StoreStanding{}
+func storesByName(nodes []storeupdate.NodeStatus) map[string]storeupdate.StoreStatus {
+	out := map[string]storeupdate.StoreStatus{}
 	for _, n := range nodes {
 		for _, s := range n.Stores {
 			out[resource.Store(n.Node, s.Store)] = s

@@ -45,7 +45,7 @@ func stepOf(r row, f Facts, from sources) *resultsv1.RolloutStep {
 	}
 
 	switch act, reasons := decide(f); act.Do {
-	case Look: // if no agent reports health, the rollout continues at once
+	case AskHealth: // if no agent reports health, the rollout continues at once
 		wave, _ := f.currentWave()
 		step.HealthWave, step.Continues = new(int32(wave)), true
 	case Open:
@@ -128,8 +128,8 @@ type goneStore struct {
 
 // goneStores returns the stores to drop from the rollout. Either their node no longer matches the plan, or their move was
 // cancelled before it changed anything. It is pure.
-func goneStores(r row, stores []storeRow, nodes []storeupdate.Standing) (out []goneStore) {
-	byName := standingOf(nodes)
+func goneStores(r row, stores []storeRow, nodes []storeupdate.NodeStatus) (out []goneStore) {
+	byName := indexStatuses(nodes)
 	for _, x := range stores {
 		if x.state != storePending && x.state != storeOpen {
 			continue
@@ -152,25 +152,25 @@ func goneStores(r row, stores []storeRow, nodes []storeupdate.Standing) (out []g
 	return out
 }
 
-func hasOpenClaim(x storeRow, n storeupdate.Standing) bool {
+func hasOpenClaim(x storeRow, n storeupdate.NodeStatus) bool {
 	return n.Claim != nil && n.Claim.Store == x.store
 }
 
 // awaitsClaim reports whether a node has neither started nor finished its requested move. It is pure.
-func awaitsClaim(x storeRow, n storeupdate.Standing) bool {
+func awaitsClaim(x storeRow, n storeupdate.NodeStatus) bool {
 	x.state = storeOpen
 	phase, _ := phaseOf(x, n)
 	return phase == Told
 }
 
 // requestIsOpen reports whether this rollout's last request for the store is still current and not yet installed. It is pure.
-func requestIsOpen(n storeupdate.Standing, x storeRow) bool {
-	return slices.ContainsFunc(n.Stores, func(s storeupdate.StoreStanding) bool {
+func requestIsOpen(n storeupdate.NodeStatus, x storeRow) bool {
+	return slices.ContainsFunc(n.Stores, func(s storeupdate.StoreStatus) bool {
 		return s.Store == x.store && s.Generation == x.generation && s.Installed < x.generation
 	})
 }
 
-func hasStore(n storeupdate.Standing, store string) bool {
+func hasStore(n storeupdate.NodeStatus, store string) bool {
 	for _, s := range n.Stores {
 		if s.Store == store {
 			return true

@@ -130,7 +130,7 @@ func saveSpec(a *state.Apply, r *row) error {
 
 // resetHealthCheck forces a new health check before the next wave begins.
 func resetHealthCheck(a *state.Apply, r *row) error {
-	r.lookWave = -1
+	r.healthWave = -1
 	_, err := a.Exec(`UPDATE rollouts SET look_wave = -1 WHERE name = ?`, r.name)
 	return err
 }
@@ -142,11 +142,11 @@ func withdrawUnclaimed(a *state.Apply, r *row) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := storeupdate.Standings(a.Context(), a.Querier(), r.spec.Cluster, a.Now)
+	nodes, err := storeupdate.NodeStatuses(a.Context(), a.Querier(), r.spec.Cluster, a.Now)
 	if err != nil {
 		return err
 	}
-	byName := standingOf(nodes)
+	byName := indexStatuses(nodes)
 	for _, x := range stores {
 		if x.state == storeDone || x.state == storeGone {
 			continue

@@ -21,16 +21,16 @@ type SafeWidth struct {
 // SafeWidth returns the width that the ring of a cluster allows now.
 func (r *Rollouts) SafeWidth(ctx context.Context, cluster string) (SafeWidth, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (safe SafeWidth, err error) {
-		nodes, err := storeupdate.Standings(ctx, q, cluster, r.clock.Now())
+		nodes, err := storeupdate.NodeStatuses(ctx, q, cluster, r.clock.Now())
 		if err != nil {
 			return safe, fmt.Errorf("read the nodes of %s: %w", cluster, err)
 		}
-		picture, err := ring.PictureOf(ctx, q, cluster, r.clock.Now())
+		ringTopology, err := ring.TopologyOf(ctx, q, cluster, r.clock.Now())
 		if err != nil {
 			return safe, err
 		}
 
-		if why := picture.WhyOneByOne(storeupdate.Placed(nodes)); why != "" {
+		if why := ringTopology.WhyOneByOne(storeupdate.Placed(nodes)); why != "" {
 			return SafeWidth{Nodes: 1, Why: why}, nil
 		}
 		return SafeWidth{Nodes: ring.WidthOf(len(nodes))}, nil

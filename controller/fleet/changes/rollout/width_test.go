@@ -32,10 +32,10 @@ func TestAPlanNamesTheWidestSafeWidthAndWarnsOfAnUnsafeOne(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			var nodes []storeupdate.Standing
+			var nodes []storeupdate.NodeStatus
 			for i := range tt.nodes {
-				nodes = append(nodes, storeupdate.Standing{Node: fmt.Sprint(cluster, "/nodes/n", i), Incarnation: 1, Agent: fleetdb.Active,
-					Mode: "manage", Connected: true, Rack: fmt.Sprint(i % 3), Stores: []storeupdate.StoreStanding{{Store: "node"}}})
+				nodes = append(nodes, storeupdate.NodeStatus{Node: fmt.Sprint(cluster, "/nodes/n", i), Incarnation: 1, Agent: fleetdb.Active,
+					Mode: "manage", Connected: true, Rack: fmt.Sprint(i % 3), Stores: []storeupdate.StoreStatus{{Store: "node"}}})
 			}
 			spec := DefaultSpec(cluster, Renew)
 			spec.Width, spec.Canary = tt.width, tt.canary

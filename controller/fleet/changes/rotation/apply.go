@@ -139,11 +139,11 @@ func toMoveRequest(x *resultsv1.RotationEffect_Request) storeupdate.Request {
 
 // pinAuthority sets the authority of each existing store, so that the cluster's own authority applies only to nodes that join.
 func pinAuthority(a *state.Apply, cluster, authority string) error {
-	standings, err := storeupdate.Standings(a.Context(), a.Querier(), cluster, a.Now)
+	statuses, err := storeupdate.NodeStatuses(a.Context(), a.Querier(), cluster, a.Now)
 	if err != nil {
 		return err
 	}
-	for _, n := range standings {
+	for _, n := range statuses {
 		for _, s := range n.Stores {
 			if err := storeupdate.SetAuthority(a, n.Node, s.Store, authority); err != nil {
 				return err

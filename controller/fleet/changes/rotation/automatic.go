@@ -117,7 +117,7 @@ func (s *viewLoader) excludeRevoked(members []Member) error {
 
 	for i := range members {
 		m := &members[i]
-		if n := storeupdate.StandingOf(s.standings, m.Node); n != nil {
+		if n := storeupdate.StatusOf(s.statuses, m.Node); n != nil {
 			m.isRevoked = n.Agent == fleetdb.Revoked
 		} else {
 			m.isRevoked = slices.Contains(endedHosts, m.HostID)

@@ -23,7 +23,7 @@ func markKeepOurs(stores []Store) []Store {
 }
 
 // setRestoreFields records whether the leaf that a store had before the take-over can be restored.
-func (s *viewLoader) setRestoreFields(x *Store, st storeupdate.StoreStanding, p storeupdate.Proven, needsAnchor bool) {
+func (s *viewLoader) setRestoreFields(x *Store, st storeupdate.StoreStatus, p storeupdate.Proven, needsAnchor bool) {
 	x.Kept = st.Kept
 	x.Stays = !st.Kept && !st.Theirs
 	if st.Kept && p.Kept != nil {
@@ -101,7 +101,7 @@ func (g Gates) rollbackReasons(v View) []Reason {
 const minRestoreLifetime = 7 * 24 * time.Hour
 
 // restoreNotes returns the plan's notes on what the rollback of a take-over needs.
-func restoreNotes(nodes []storeupdate.Standing) []string {
+func restoreNotes(nodes []storeupdate.NodeStatus) []string {
 	out := []string{fmt.Sprintf("the way back: each agent saves the previous certificate and key until the retire. "+
 		"A rollback restores them, up to %d days before the certificate expires",
 		int(minRestoreLifetime.Hours()/24))}

@@ -121,7 +121,7 @@ func (g Gates) notableIndex(ctx context.Context, q state.Querier, now time.Time,
 			return nil, err
 		}
 		var members []Member
-		for _, n := range s.standings {
+		for _, n := range s.statuses {
 			m := Member{Node: n.Node, Active: true, Up: true, State: "normal", Stores: stores[n.Node]}
 			if members = append(members, m); n.Incarnation > 0 && g.isNotable(r, m) {
 				marks = append(marks, derived.Mark{Label: labelNotable, Child: n.Node})

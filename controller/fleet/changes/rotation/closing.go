@@ -24,7 +24,7 @@ const timePerStage, timePerRack = 3 * time.Second, 6 * time.Second
 // planClosing adds to the plan what happens to the old internode connections.
 func (s *viewLoader) planClosing(p *RotationPlan) error {
 	encrypts := func(m PlanMember) bool {
-		n := storeupdate.StandingOf(s.standings, m.Node)
+		n := storeupdate.StatusOf(s.statuses, m.Node)
 		return n == nil || n.Internode.GetMode() != "none"
 	}
 	if len(p.Members) < 2 || !slices.ContainsFunc(p.Members, encrypts) {

@@ -88,14 +88,14 @@ func (s *viewLoader) evictionOrders(v View) (*agentv1.LinkOrders, error) {
 		return nil, err
 	}
 
-	standings, err := storeupdate.Standings(s.ctx, s.q, s.r.cluster, s.now)
+	statuses, err := storeupdate.NodeStatuses(s.ctx, s.q, s.r.cluster, s.now)
 	if err != nil {
 		return nil, fmt.Errorf("read the nodes of %s: %w", s.r.cluster, err)
 	}
 
 	var suspects []string
 	for _, p := range former {
-		if isSuspect(p, storeupdate.StandingOf(standings, p.Node)) {
+		if isSuspect(p, storeupdate.StatusOf(statuses, p.Node)) {
 			suspects = append(suspects, p.Node)
 		}
 	}
@@ -108,7 +108,7 @@ func (s *viewLoader) evictionOrders(v View) (*agentv1.LinkOrders, error) {
 }
 
 // isSuspect reports whether the addresses that a node has reported may be those of a former peer, and not of its successor.
-func isSuspect(p peers.FormerPeer, n *storeupdate.Standing) bool {
+func isSuspect(p peers.FormerPeer, n *storeupdate.NodeStatus) bool {
 	return p.Why == removal.Stolen || n != nil && n.Agent == fleetdb.Revoked
 }
 

@@ -168,12 +168,12 @@ func TestAWildcardIsNoAddressOfANode(t *testing.T) {
 func TestTheAddressesOfASuccessorAreKeptUnlessAKeyWasStolenThere(t *testing.T) {
 	for name, c := range map[string]struct {
 		why  removal.Cause
-		node *storeupdate.Standing
+		node *storeupdate.NodeStatus
 		want bool
 	}{
-		"removed":              {removal.Removed, &storeupdate.Standing{Agent: fleetdb.Revoked}, true},
-		"replaced":             {removal.Replaced, &storeupdate.Standing{Agent: fleetdb.Active}, false},
-		"stolen, and rejoined": {removal.Stolen, &storeupdate.Standing{Agent: fleetdb.Active}, true},
+		"removed":              {removal.Removed, &storeupdate.NodeStatus{Agent: fleetdb.Revoked}, true},
+		"replaced":             {removal.Replaced, &storeupdate.NodeStatus{Agent: fleetdb.Active}, false},
+		"stolen, and rejoined": {removal.Stolen, &storeupdate.NodeStatus{Agent: fleetdb.Active}, true},
 		"deleted":              {removal.Removed, nil, false},
 	} {
 		if got := isSuspect(peers.FormerPeer{Why: c.why}, c.node); got != c.want {

@@ -16,7 +16,7 @@ var factories = map[string]bool{"": true, "DefaultSslContextFactory": true, "PEM
 
 // keyTypeReasons returns a reason for each node that may not support certificates signed with this kind of key. Other nodes
 // prove their support by handshake before any such leaf is served.
-func keyTypeReasons(k algorithm.Key, nodes []storeupdate.Standing) (out []Reason) {
+func keyTypeReasons(k algorithm.Key, nodes []storeupdate.NodeStatus) (out []Reason) {
 	if _, err := algorithm.Parse(string(k)); err != nil {
 		return []Reason{{Code: "algorithm",
 			Cause: cause.Cause{Code: cause.UnknownKeyType, Name: fmt.Sprintf("%.40q", k), Others: fmt.Sprint(algorithm.All())}}}

@@ -72,7 +72,7 @@ func (s *viewLoader) setStages(v *View, links map[string]ring.NodeLinks) {
 	for i := range v.Members {
 		m := &v.Members[i]
 		l := links[m.Node]
-		if n := storeupdate.StandingOf(s.standings, m.Node); n != nil {
+		if n := storeupdate.StatusOf(s.statuses, m.Node); n != nil {
 			m.closing.encryption = n.Internode.GetMode()
 		}
 		m.closing.followsOrders = m.canFollowOrders(l, len(ports))
@@ -99,10 +99,10 @@ func (m Member) canFollowOrders(l ring.NodeLinks, ports int) bool {
 
 // rackWidth returns how many nodes of a rack hold different data.
 func (s *viewLoader) rackWidth() int {
-	if s.picture.WhyOneByOne(storeupdate.Placed(s.standings)) != "" {
+	if s.topology.WhyOneByOne(storeupdate.Placed(s.statuses)) != "" {
 		return 1
 	}
-	return ring.WidthOf(len(s.standings))
+	return ring.WidthOf(len(s.statuses))
 }
 
 // setStage counts only a request since the index at which the phase began.

@@ -43,11 +43,11 @@ func (s *viewLoader) planNotes(v View) ([]string, error) {
 	if len(h.SingleReplica) > 0 {
 		out = append(out, fmt.Sprintf("keyspaces of one replica: %s: their data cannot be read while its node restarts; a rotation restarts none by itself, but a host that cannot end old connections needs it",
 			strings.Join(firstOf(h.SingleReplica, 5), ", ")))
-	} else if !slices.ContainsFunc(h.Members, func(m ring.MemberHealth) bool { return m.Look > 0 || !m.Seen.IsZero() }) {
+	} else if !slices.ContainsFunc(h.Members, func(m ring.MemberHealth) bool { return m.HealthSeq > 0 || !m.Seen.IsZero() }) {
 		out = append(out, "whether a keyspace has one replica only is not known: no agent has read it over CQL (docs/guides/agent.md)")
 	}
 	if s.r.kind == Takeover {
-		out = append(out, restoreNotes(s.standings)...)
+		out = append(out, restoreNotes(s.statuses)...)
 	}
 	weaker, err := s.weakerKeyNotes()
 	if err != nil {

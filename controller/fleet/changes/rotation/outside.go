@@ -16,7 +16,7 @@ func (s *viewLoader) membersOutsideGossip(members []Member, coordinators []ring.
 	for _, m := range members {
 		listed[m.Node] = true
 	}
-	for _, n := range s.standings {
+	for _, n := range s.statuses {
 		if n.Incarnation == 0 || n.Agent == fleetdb.Revoked || listed[n.Node] {
 			continue
 		}
@@ -28,7 +28,7 @@ func (s *viewLoader) membersOutsideGossip(members []Member, coordinators []ring.
 			x.Active, x.Version, x.Datacenter, x.Rack, x.Unprovable = c.Active, c.Version, c.Datacenter, c.Rack, whyUnprovable(n.Internode)
 			x.Up, x.State = n.Running && n.Connected, "normal" // peers do not list a coordinator, so rely on its agent
 			x.setOldLinks(links, s.now)
-		case !n.Met && slices.ContainsFunc(n.Stores, func(x storeupdate.StoreStanding) bool { return x.Installed > 0 }):
+		case !n.Met && slices.ContainsFunc(n.Stores, func(x storeupdate.StoreStatus) bool { return x.Installed > 0 }):
 			x.State, x.OldLinks, x.Waiting = "not-started", -1, true
 		default:
 			continue // it has left the ring

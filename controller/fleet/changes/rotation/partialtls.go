@@ -10,7 +10,7 @@ import (
 )
 
 // isPlaintext reports whether a node is known to use TLS on neither port.
-func isPlaintext(n *storeupdate.Standing) bool {
+func isPlaintext(n *storeupdate.NodeStatus) bool {
 	isOff := func(s *agentv1.TLSSection) bool { return s != nil && !s.Enabled && !s.Optional }
 	return len(n.Stores) == 0 && isOff(n.Internode) && isOff(n.CQL)
 }

@@ -148,7 +148,7 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 		return p, draft, err
 	}
 	p = describePlan(c, draft, v)
-	p.restartOutage = rollout.RestartOutage(s.picture, s.standings)
+	p.restartOutage = rollout.RestartOutage(s.topology, s.statuses)
 	if p.Notes, err = s.planNotes(v); err != nil {
 		return p, draft, err
 	}
@@ -174,7 +174,7 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 	})
 	p.Blockers, err = s.startBlockers(c, v, gates)
 	if prev.Algorithm != next.Algorithm {
-		p.Blockers = append(p.Blockers, keyTypeReasons(next.Algorithm, s.standings)...)
+		p.Blockers = append(p.Blockers, keyTypeReasons(next.Algorithm, s.statuses)...)
 	}
 	p.Hash = hex.EncodeToString(p.computeHash())
 	return p, draft, err
@@ -182,8 +182,8 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 
 // countForeignStores counts the stores with another CA's leaves.
 func (s *viewLoader) countForeignStores() (n int, err error) {
-	standings, err := storeupdate.Standings(s.ctx, s.q, s.r.cluster, s.now)
-	for _, x := range standings {
+	statuses, err := storeupdate.NodeStatuses(s.ctx, s.q, s.r.cluster, s.now)
+	for _, x := range statuses {
 		for _, st := range x.Stores {
 			if st.Theirs {
 				n++

@@ -350,7 +350,7 @@ func TestAMemberCountsAsRedialledOnlyByItsAnswerInThisPhase(t *testing.T) {
 func TestOnlyAnAgentThatCanTellItsPeersApartGetsOrders(t *testing.T) {
 	getsOrders := func(hasReported bool, encryption, datacenter, rack string, otherPort uint32) bool {
 		v := View{Members: []Member{{Node: "n1", Datacenter: datacenter, Rack: rack}, {Node: "n2"}, {}}}
-		s := viewLoader{standings: []storeupdate.Standing{{Node: "n1", Internode: &agentv1.TLSSection{Mode: encryption}}}}
+		s := viewLoader{statuses: []storeupdate.NodeStatus{{Node: "n1", Internode: &agentv1.TLSSection{Mode: encryption}}}}
 		s.setStages(&v, map[string]ring.NodeLinks{"n1": {FollowsOrders: hasReported, Port: 7000}, "n2": {Port: otherPort}})
 		return v.Members[0].closing.followsOrders
 	}

@@ -11,8 +11,8 @@ import (
 
 func TestWhatNobodyKnowsANodeToTakeIsRefused(t *testing.T) {
 	t.Parallel()
-	with := func(internode, client string) []storeupdate.Standing {
-		return []storeupdate.Standing{{Node: "tenants/default/clusters/c/nodes/n1",
+	with := func(internode, client string) []storeupdate.NodeStatus {
+		return []storeupdate.NodeStatus{{Node: "tenants/default/clusters/c/nodes/n1",
 			Internode: &agentv1.TLSSection{Enabled: true, Factory: internode}, CQL: &agentv1.TLSSection{Enabled: true, Factory: client}}}
 	}
 	off := with("org.example.Vault", "")
@@ -20,12 +20,12 @@ func TestWhatNobodyKnowsANodeToTakeIsRefused(t *testing.T) {
 	tests := []struct {
 		name    string
 		key     algorithm.Key
-		nodes   []storeupdate.Standing
+		nodes   []storeupdate.NodeStatus
 		refused int
 	}{
 		{"the catalogue, by Cassandra's own classes", algorithm.RSA4096, with("", "PEMBasedSslContextFactory"), 0},
 		{"P-521", algorithm.P521, with("DefaultSslContextFactory", ""), 0},
-		{"an agent that tells nothing of TLS", algorithm.P521, []storeupdate.Standing{{Node: "n"}}, 0},
+		{"an agent that tells nothing of TLS", algorithm.P521, []storeupdate.NodeStatus{{Node: "n"}}, 0},
 		{"a class of another owner", algorithm.P521, with("org.example.Vault", ""), 1},
 		{"of both ports", algorithm.P521, with("org.example.Vault", "org.example.Vault"), 2},
 		{"of a port without TLS", algorithm.P521, off, 0},

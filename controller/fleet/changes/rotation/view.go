@@ -35,10 +35,10 @@ type viewLoader struct {
 	r   row
 	// issuers maps the SHA-256 of a leaf to the name of its issuer.
 	issuers map[string]string
-	// loadStores caches the nodes in standings, and its result in stored.
-	standings []storeupdate.Standing
-	picture   ring.Picture
-	stored    map[string][]Store
+	// loadStores caches the nodes in statuses, and its result in stored.
+	statuses []storeupdate.NodeStatus
+	topology ring.Topology
+	stored   map[string][]Store
 	// unstoredAsides holds the members that the present command sets aside.
 	unstoredAsides []Aside
 }
@@ -87,13 +87,13 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 		return v, err
 	}
 
-	if s.picture, err = ring.PictureOf(s.ctx, s.q, s.r.cluster, s.now); err != nil {
+	if s.topology, err = ring.TopologyOf(s.ctx, s.q, s.r.cluster, s.now); err != nil {
 		return v, err
 	}
 
 	// An emergency goes by rack whatever the keyspaces are.
-	if v.Wide = 1; s.picture.HasThreeRacks(storeupdate.Placed(s.standings)) {
-		v.Wide = ring.WidthOf(len(s.standings))
+	if v.Wide = 1; s.topology.HasThreeRacks(storeupdate.Placed(s.statuses)) {
+		v.Wide = ring.WidthOf(len(s.statuses))
 	}
 	if v.Signer, err = s.signerProblem(); err != nil {
 		return v, err
@@ -175,9 +175,9 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 		if m.Node != "" {
 			x.Name = shortName(m.Node)
 		}
-		if n := storeupdate.StandingOf(s.standings, m.Node); n != nil {
+		if n := storeupdate.StatusOf(s.statuses, m.Node); n != nil {
 			x.Unprovable, x.Plaintext = whyUnprovable(n.Internode), s.r.kind == Takeover && isPlaintext(n)
-			x.Liveness = nodehealth.Node{State: n.Agent, Agent: nodehealth.Agent{Connected: n.Connected}, Running: n.Running,
+			x.Liveness = nodehealth.Facts{State: n.Agent, Agent: nodehealth.Agent{Connected: n.Connected}, Running: n.Running,
 				PortsKnown: n.Internode != nil}.Liveness()
 		}
 		x.setOldLinks(links, s.now)
@@ -199,11 +199,11 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 	if s.stored != nil {
 		return s.stored, nil
 	}
-	standings, err := storeupdate.Standings(s.ctx, s.q, s.r.cluster, s.now)
+	statuses, err := storeupdate.NodeStatuses(s.ctx, s.q, s.r.cluster, s.now)
 	if err != nil {
 		return nil, err
 	}
-	s.standings = standings
+	s.statuses = statuses
 	all, err := storeupdate.ProvenIn(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return nil, err
@@ -224,7 +224,7 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 			return nil, err
 		}
 	}
-	for _, n := range standings {
+	for _, n := range statuses {
 		for _, st := range n.Stores {
 			if !s.r.covers(st.Store) {
 				continue

@@ -26,7 +26,7 @@ func (d *draft) whyNoAccessStage() string {
 
 // keepsLogins reports whether the ring has logins that CSM cannot write.
 func (d *draft) keepsLogins() bool {
-	return d.roles == nil && slices.ContainsFunc(d.reported, func(n hostnames.Node) bool {
+	return d.roles == nil && slices.ContainsFunc(d.reported, func(n hostnames.Host) bool {
 		return nodeconfig.KeepsLogins(n.Instance.Authenticator, n.Instance.CassandraVersion)
 	})
 }
@@ -49,7 +49,7 @@ func (d *draft) lacksChosenAccess() bool {
 // wasOpen reports whether any client could write system_auth at the start, and no role can have been in use.
 func (r *run) wasOpen() bool {
 	hadLogins := slices.ContainsFunc(r.members, func(m *member) bool { return m.Origin.HasLogins() })
-	return !hadLogins && slices.Contains(r.Spec.Doors, StageChosenAccess)
+	return !hadLogins && slices.Contains(r.Spec.OptionalStages, StageChosenAccess)
 }
 
 // isFirstSecuring reports whether the applications that the run names may have used every keyspace so far.

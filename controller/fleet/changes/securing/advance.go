@@ -112,7 +112,7 @@ func (r *run) passInProgress() bool {
 }
 
 // phaseOf returns the phase that the agent reports for the member's current step.
-func phaseOf(m *member, n *storeupdate.Standing) agentv1.StepPhase {
+func phaseOf(m *member, n *storeupdate.NodeStatus) agentv1.StepPhase {
 	if m.Step == 0 || n.Migration.GetStep() != m.Step {
 		return agentv1.StepPhase_STEP_PHASE_UNSPECIFIED
 	}
@@ -120,7 +120,7 @@ func phaseOf(m *member, n *storeupdate.Standing) agentv1.StepPhase {
 }
 
 // hasDrifted reports whether the member's cassandra.yaml or its running Cassandra differs from the settings of the current level.
-func (r *run) hasDrifted(m *member, n *storeupdate.Standing) bool {
+func (r *run) hasDrifted(m *member, n *storeupdate.NodeStatus) bool {
 	want := r.settingsAt(m, r.Level)
 	differs := func(s *nodeconfig.Settings) bool { return s != nil && !nodeconfig.Same(s, want) }
 	return want != nil && (differs(fileSettings(n)) || differs(runningSettings(n)))
@@ -173,7 +173,7 @@ func (f facts) hasMissedPermit(m *member) bool {
 	return f.now.After(time.UnixMilli(m.Until).Add(restartPermitSlack))
 }
 
-func reportsRestart(n *storeupdate.Standing) bool {
+func reportsRestart(n *storeupdate.NodeStatus) bool {
 	phase := n.Migration.GetPhase()
 	return phase == agentv1.StepPhase_STEP_PHASE_RESTARTING || phase == agentv1.StepPhase_STEP_PHASE_RESTORING
 }

@@ -126,11 +126,11 @@ func (Gate) MayMove(a *state.Apply, m storeupdate.Moving) (owned bool, err error
 	if err != nil || len(runs) == 0 || runs[0].Level > nodeconfig.Accept && (runs[0].Secure == nil || !runs[0].Secure.Stepwise) {
 		return false, err
 	}
-	nodes, err := storeupdate.Standings(a.Context(), a.Querier(), m.Cluster, a.Now)
+	nodes, err := storeupdate.NodeStatuses(a.Context(), a.Querier(), m.Cluster, a.Now)
 	if err != nil {
 		return false, err
 	}
-	return m.Kind == agentv1.MoveKind_MOVE_KIND_FIRST || storesOutOfUse(*storeupdate.StandingOf(nodes, m.Node)), nil
+	return m.Kind == agentv1.MoveKind_MOVE_KIND_FIRST || storesOutOfUse(*storeupdate.StatusOf(nodes, m.Node)), nil
 }
 
 // Moved implements storeupdate.Gates.

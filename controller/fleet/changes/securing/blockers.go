@@ -63,7 +63,7 @@ func (d *draft) whyNoRacks(detail string) cause.Cause {
 	why := cause.Cause{Code: cause.RackUnsafe, Detail: detail}
 
 	switch {
-	case !d.picture.LacksKeyspaces(), !d.picture.HasThreeRacks(storeupdate.Placed(d.nodes)):
+	case !d.topology.LacksKeyspaces(), !d.topology.HasThreeRacks(storeupdate.Placed(d.nodes)):
 	case !d.hasLogins:
 		why.Case = cause.KeyspacesUnread
 	case d.Secure != nil && d.needsRelays():
@@ -76,7 +76,7 @@ func (d *draft) whyNoRacks(detail string) cause.Cause {
 
 // canCatchUp reports whether the agent of a node that is down has reported a file that it can take through the passes.
 // A process with other settings, such as one that drains for a restart, would halt the run as a change from outside.
-func canCatchUp(n *storeupdate.Standing) bool {
+func canCatchUp(n *storeupdate.NodeStatus) bool {
 	file, running := fileSettings(n), runningSettings(n)
 	if file == nil || running != nil && !nodeconfig.Same(file, running) {
 		return false
@@ -85,7 +85,7 @@ func canCatchUp(n *storeupdate.Standing) bool {
 }
 
 // whyUnsuited says why a healthy node cannot start towards the goal. It returns nil if it can.
-func whyUnsuited(s Spec, n *storeupdate.Standing, weakened bool) *cause.Cause {
+func whyUnsuited(s Spec, n *storeupdate.NodeStatus, weakened bool) *cause.Cause {
 	version, known := release.Parse(n.Version)
 	switch file := fileSettings(n); {
 	case n.Version == "" && runningSettings(n) == nil:
@@ -180,20 +180,20 @@ func (d *draft) newerProtocolOnly() (out []Reason) {
 
 // sharedStore refuses a run that gives both ports one keystore, if another CA must sign for the CQL port.
 func (d *draft) sharedStore() []Reason {
-	if d.signer == "" || slices.Contains(d.Spec.Doors, nodeconfig.NodesOnly) || !slices.ContainsFunc(d.nodes, isPlaintext) {
+	if d.signer == "" || slices.Contains(d.Spec.OptionalStages, nodeconfig.NodesOnly) || !slices.ContainsFunc(d.nodes, isPlaintext) {
 		return nil
 	}
 
 	return []Reason{{Code: "cql-store-shared", Cause: cause.Cause{Code: cause.PortsShareStore, Name: resource.Last(d.signer)}}}
 }
 
-func isPlaintext(n storeupdate.Standing) bool {
+func isPlaintext(n storeupdate.NodeStatus) bool {
 	s := fileSettings(&n)
 	return s != nil && !s.Internode.AcceptsTLS() && !s.Client.AcceptsTLS()
 }
 
 // findings returns as blockers the node's findings with this code, unless the plan names a problem of the node already.
-func findings(n hostnames.Node, code string) (out []Reason) {
+func findings(n hostnames.Host, code string) (out []Reason) {
 	for _, f := range n.Instance.Findings {
 		if f.Code == code && n.Instance.Migration.GetProblem() == "" {
 			out = append(out, rollout.NodeReason("node-problem", n.Name, cause.Cause{Code: cause.NodeProblem, Detail: f.Message, Advice: f.Remedy}))
@@ -203,9 +203,9 @@ func findings(n hostnames.Node, code string) (out []Reason) {
 }
 
 // keyConflicts names the nodes that will dial with RSA-only suites, if another node gets an elliptic-curve key.
-func keyConflicts(nodes []hostnames.Node) (out []Reason) {
+func keyConflicts(nodes []hostnames.Host) (out []Reason) {
 	getsRSA := func(f *agentv1.Finding) bool { return f.Code == "rsa-only-suites" && f.Store != "client" }
-	other := slices.IndexFunc(nodes, func(n hostnames.Node) bool {
+	other := slices.IndexFunc(nodes, func(n hostnames.Host) bool {
 		return n.Instance.Internode != nil && !n.Instance.Internode.RsaOnly && !slices.ContainsFunc(n.Instance.Findings, getsRSA)
 	})
 	for _, n := range nodes {

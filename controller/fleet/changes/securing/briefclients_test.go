@@ -151,7 +151,7 @@ func TestANodeWithKeyspacesOrBriefClientsIsInUse(t *testing.T) {
 }
 
 func TestThePlanNamesEachToolWithItsOption(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	r.nodes[0].Instance.HasMedusa, r.nodes[2].Instance.HasMedusa = true, true
 	r.nodes[1].facts.Doors.JmxClients = []string{"10.9.0.1"}
 	r.reportNow(r.nodes[1], func(c *agentv1.ClientFacts) {

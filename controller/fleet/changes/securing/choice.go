@@ -85,9 +85,9 @@ func (f facts) requires(protection string) bool { return slices.Contains(f.requi
 
 // chooseStages decides from the members' origins which of the other stages a new run has.
 func (d *draft) chooseStages() {
-	s := &securing{Alone: len(d.members) == 1, Stepwise: len(d.Spec.Doors) > 0 && d.usesTLSLinks()}
+	s := &securing{Alone: len(d.members) == 1, Stepwise: len(d.Spec.OptionalStages) > 0 && d.usesTLSLinks()}
 	d.Secure = s
-	if slices.Contains(d.Spec.Doors, nodeconfig.RestorePort) {
+	if slices.Contains(d.Spec.OptionalStages, nodeconfig.RestorePort) {
 		s.StoragePort = d.storagePort()
 	}
 

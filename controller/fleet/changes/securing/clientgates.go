@@ -111,7 +111,7 @@ func (s step) offerNoCertificates(why cause.Cause) cause.Cause {
 
 // jmxUsers holds the last pass for remote users of JMX. --add jmx is the consent to cut them off.
 func (s step) jmxUsers() (out []Reason) {
-	if !slices.Contains(s.Spec.Doors, nodeconfig.JMXClosed) {
+	if !slices.Contains(s.Spec.OptionalStages, nodeconfig.JMXClosed) {
 		return nil
 	}
 	if s.to != nodeconfig.Require { // the way back of a secured ring never leads there

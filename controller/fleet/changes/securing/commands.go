@@ -303,7 +303,7 @@ func (r *run) advanceWith(in *state.Deciding, change func(facts) error) (*result
 		return nil, err
 	}
 	r.declare(out, f, reached)
-	out.AsksHealth = r.Look == in.Index
+	out.AsksHealth = r.HealthSeq == in.Index
 	if r.Ended != 0 {
 		out.PlaintextNodes = f.plaintextNodes()
 	}

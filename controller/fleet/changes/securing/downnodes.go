@@ -37,7 +37,7 @@ func (f facts) isDown(node string) bool {
 	return f.missing[node] == memberDown && !isServing(f.node(node))
 }
 
-func isServing(n *storeupdate.Standing) bool { return n.Connected && n.Running }
+func isServing(n *storeupdate.NodeStatus) bool { return n.Connected && n.Running }
 
 // hasJustRestarted reports whether a node runs after the latest restarts. If a peer sees it down, its new settings may be the cause.
 func (r *run) hasJustRestarted(f facts, node string) bool {
@@ -62,8 +62,8 @@ func (r *run) blockersOf(f facts, node string) map[string]bool {
 		return nil
 	}
 
-	restart := ring.Restart{Nodes: []ring.Node{f.node(node).Placed()}, UsesLogins: r.usesLogins(f, r.Level), AreRacksSafe: r.areRacksSafe(f)}
-	var missing []ring.Node
+	restart := ring.Restart{Nodes: []ring.Placement{f.node(node).Placed()}, UsesLogins: r.usesLogins(f, r.Level), AreRacksSafe: r.areRacksSafe(f)}
+	var missing []ring.Placement
 	for i := range f.nodes {
 		n := &f.nodes[i]
 		if f.isMissing(n.Node) {
@@ -74,7 +74,7 @@ func (r *run) blockersOf(f facts, node string) map[string]bool {
 			restart.Nodes = append(restart.Nodes, n.Placed())
 		}
 	}
-	return f.picture.Blockers(restart, missing)
+	return f.topology.Blockers(restart, missing)
 }
 
 // isHeldByMissing reports whether a node cannot restart until another is back.

@@ -35,7 +35,7 @@ type draft struct {
 	// blockers are those that Apply finds too.
 	blockers []Reason
 
-	reported []hostnames.Node
+	reported []hostnames.Host
 	// unseen are the nodes that count as connected only because a backup says so.
 	unseen []string
 	// signer is another CA that signs for the CQL ports, or empty.
@@ -82,7 +82,7 @@ func (m Migrations) readDraft(ctx context.Context, s Spec) (*draft, error) {
 		return nil, err
 	}
 
-	s.Doors, d.hasChosen = d.chosen, true
+	s.OptionalStages, d.hasChosen = d.chosen, true
 	d.resolve(s)
 	return d, nil
 }
@@ -135,8 +135,8 @@ func (d *draft) read(ctx context.Context, q state.Querier, s Spec, now time.Time
 	return err
 }
 
-func scanReportedNode(r state.Scanner) (hostnames.Node, error) {
-	n := hostnames.Node{Instance: &agentv1.InstanceFacts{}}
+func scanReportedNode(r state.Scanner) (hostnames.Host, error) {
+	n := hostnames.Host{Instance: &agentv1.InstanceFacts{}}
 	var encoded []byte
 	var names string
 

@@ -53,13 +53,13 @@ func (d *draft) addedHostNames() (out []AddedHostNames) {
 // needsHostNames reports whether a run makes a node verify endpoints, or gives one that does so a new internode store.
 func (d *draft) needsHostNames() bool {
 	s := d.Spec
-	if !s.VerifyEndpoints && !slices.Contains(s.Doors, StageEndpoints) {
+	if !s.VerifyEndpoints && !slices.Contains(s.OptionalStages, StageEndpoints) {
 		return false
 	}
 
-	return slices.ContainsFunc(d.reported, func(n hostnames.Node) bool {
+	return slices.ContainsFunc(d.reported, func(n hostnames.Host) bool {
 		file := n.Instance.Migration.GetFile()
-		getsPeerCA := slices.Contains(s.Doors, nodeconfig.NodesOnly) && nodeconfig.PeerTrust(file.GetPeerTrust()) != nodeconfig.OnlyPeerCA
+		getsPeerCA := slices.Contains(s.OptionalStages, nodeconfig.NodesOnly) && nodeconfig.PeerTrust(file.GetPeerTrust()) != nodeconfig.OnlyPeerCA
 		return !file.GetVerifyEndpoints() || getsPeerCA
 	})
 }

@@ -15,7 +15,7 @@ import (
 
 // withHostName returns a ring whose node n2 listens on db2.test. The controller resolves that to address, unless it is empty.
 func withHostName(t *testing.T, address string) *ring {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	r.nodes[1].facts.Doors.HostNames.Names = []*agentv1.HostName{{Name: "db2.test", Addresses: []string{"10.0.0.1"}, Dialled: true}}
 	r.HostNames.Lookup = func(context.Context, string, string) ([]netip.Addr, error) {
 		if address == "" {

@@ -67,7 +67,7 @@ func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (Secure
 }
 
 // withDailyFiles adds the key that an agent writes when it turns the audit log on. A template without it would shorten the retention.
-func (d *draft) withDailyFiles(n *storeupdate.Standing, keys []nodeconfig.KeyChange) []nodeconfig.KeyChange {
+func (d *draft) withDailyFiles(n *storeupdate.NodeStatus, keys []nodeconfig.KeyChange) []nodeconfig.KeyChange {
 	last := slices.IndexFunc(keys, func(k nodeconfig.KeyChange) bool {
 		return k.Section == nodeconfig.AuditSection && k.Key == "included_categories" // only a log that CSM turns on has it
 	})
@@ -78,12 +78,12 @@ func (d *draft) withDailyFiles(n *storeupdate.Standing, keys []nodeconfig.KeyCha
 }
 
 // hasOwnRetention reports whether a node's audit log has another retention than the one that CSM gives.
-func (d *draft) hasOwnRetention(n *storeupdate.Standing) bool {
-	if doors := n.Migration.GetDoors(); doors != nil && doors.OwnAuditRetention != nil {
-		return *doors.OwnAuditRetention
+func (d *draft) hasOwnRetention(n *storeupdate.NodeStatus) bool {
+	if reported := n.Migration.GetDoors(); reported != nil && reported.OwnAuditRetention != nil {
+		return *reported.OwnAuditRetention
 	}
 
-	at := slices.IndexFunc(d.reported, func(x hostnames.Node) bool { return x.Name == n.Node })
+	at := slices.IndexFunc(d.reported, func(x hostnames.Host) bool { return x.Name == n.Node })
 	return at >= 0 && slices.ContainsFunc(d.reported[at].Instance.Findings, func(f *agentv1.Finding) bool {
 		return f.Code == "audit-retention" && !older.KeepsDailyAuditFiles(f.Message)
 	})

@@ -34,8 +34,8 @@ type facts struct {
 	// it is higher than any real index.
 	index uint64
 	// nodes are the nodes with an agent, sorted by name.
-	nodes  []storeupdate.Standing
-	byName map[string]*storeupdate.Standing
+	nodes  []storeupdate.NodeStatus
+	byName map[string]*storeupdate.NodeStatus
 	// withoutAgent has a reason for each ring member without an agent, and window one if no window is open. rolloutGates has
 	// those of the other gates that migrations share with rollouts.
 	withoutAgent, window, rolloutGates []Reason
@@ -50,7 +50,7 @@ type facts struct {
 	// width is how many nodes of a rack may restart at once. If the replica placement limits it to 1, whyNarrow says why.
 	width     int
 	whyNarrow string
-	picture   ring.Picture
+	topology  ring.Topology
 	// hasLogins is true if a node reads system_auth, and hasWeakAuth if the loss of one rack can then lock roles out.
 	hasLogins, hasWeakAuth bool
 	// missing has the code of each host that may not serve its replicas.
@@ -79,15 +79,15 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 	}
 	f.required, f.model = f.cluster.Required(), f.cluster.Model()
 
-	if f.nodes, err = storeupdate.Standings(ctx, q, s.Cluster, now); err != nil {
+	if f.nodes, err = storeupdate.NodeStatuses(ctx, q, s.Cluster, now); err != nil {
 		return f, err
 	}
-	f.nodes = slices.DeleteFunc(f.nodes, func(n storeupdate.Standing) bool { return n.Incarnation == 0 || n.Agent == fleetdb.Revoked })
-	f.byName = make(map[string]*storeupdate.Standing, len(f.nodes))
+	f.nodes = slices.DeleteFunc(f.nodes, func(n storeupdate.NodeStatus) bool { return n.Incarnation == 0 || n.Agent == fleetdb.Revoked })
+	f.byName = make(map[string]*storeupdate.NodeStatus, len(f.nodes))
 	for i := range f.nodes {
 		f.byName[f.nodes[i].Node] = &f.nodes[i]
 	}
-	if err := f.readPicture(ctx, q, s.Cluster); err != nil {
+	if err := f.readTopology(ctx, q, s.Cluster); err != nil {
 		return f, err
 	}
 
@@ -166,7 +166,7 @@ func (f *facts) nameMembers() {
 
 // storesOutOfUse reports whether the node's Cassandra has a port without TLS. A store for that port cannot be proved
 // before the restart, so the restart must not wait for its proof.
-func storesOutOfUse(n storeupdate.Standing) bool {
+func storesOutOfUse(n storeupdate.NodeStatus) bool {
 	s := runningSettings(&n)
 	if s == nil {
 		return false
@@ -177,7 +177,7 @@ func storesOutOfUse(n storeupdate.Standing) bool {
 	return !usesBothStores || awaitsPeerStores
 }
 
-func (f facts) node(name string) *storeupdate.Standing { return f.byName[name] }
+func (f facts) node(name string) *storeupdate.NodeStatus { return f.byName[name] }
 
 // describePeer formats an address for a message, with the name of its node if it belongs to a member.
 func (f facts) describePeer(address string) string {
@@ -188,14 +188,14 @@ func (f facts) describePeer(address string) string {
 }
 
 // allAnswered reports whether every connected agent has answered the given health request or a later one.
-func (f facts) allAnswered(look uint64) bool {
-	return !slices.ContainsFunc(f.nodes, func(n storeupdate.Standing) bool { return n.Connected && n.Migration.GetLinks().GetLook() < look })
+func (f facts) allAnswered(seq uint64) bool {
+	return !slices.ContainsFunc(f.nodes, func(n storeupdate.NodeStatus) bool { return n.Connected && n.Migration.GetLinks().GetLook() < seq })
 }
 
-func fileSettings(n *storeupdate.Standing) *settings {
+func fileSettings(n *storeupdate.NodeStatus) *settings {
 	return nodeconfig.FromProto(n.Migration.GetFile())
 }
 
-func runningSettings(n *storeupdate.Standing) *settings {
+func runningSettings(n *storeupdate.NodeStatus) *settings {
 	return nodeconfig.FromProto(n.Migration.GetRunning())
 }

@@ -83,7 +83,7 @@ func (r *run) missingRefusals(f facts) (out []Reason) {
 			switch {
 			case at >= 0 && !results[at].Refused:
 				out = append(out, rollout.NodeReason("not-refused", n.Node, cause.Cause{Code: cause.NotRefused, Name: attemptTitles[name], Detail: results[at].Detail}))
-			case at < 0 || n.Migration.Links.Look < r.Look || !r.hasRecentRequest(f):
+			case at < 0 || n.Migration.Links.Look < r.HealthSeq || !r.hasRecentRequest(f):
 				if !slices.Contains(out, checkingReason) {
 					out = append(out, checkingReason)
 				}

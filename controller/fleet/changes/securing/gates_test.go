@@ -55,7 +55,7 @@ var hazardsOfARestart = map[string]hazard{
 
 // beforeLastPass returns a ring whose links are encrypted, and whose run needs one pass.
 func beforeLastPass(t *testing.T, inPods bool) *ring {
-	r := withDoors(t, stock.After(nodeconfig.Encrypt, false))
+	r := withOptionalStages(t, stock.After(nodeconfig.Encrypt, false))
 	r.spec.Skip = append(r.spec.Skip, nodeconfig.NodesOnly)
 	if inPods {
 		r.makePods(r.nodes...)

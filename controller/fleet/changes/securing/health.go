@@ -17,15 +17,15 @@ const (
 )
 
 // requestHealth requests a health check of the ring.
-func (r *run) requestHealth(f facts) { r.Look, r.Asked = f.index, f.now.UnixMilli() }
+func (r *run) requestHealth(f facts) { r.HealthSeq, r.Asked = f.index, f.now.UnixMilli() }
 
 // hasRecentRequest reports whether the run has a health request that is younger than healthValidFor.
 func (r *run) hasRecentRequest(f facts) bool {
-	return r.Look != 0 && f.now.Sub(time.UnixMilli(r.Asked)) < healthValidFor
+	return r.HealthSeq != 0 && f.now.Sub(time.UnixMilli(r.Asked)) < healthValidFor
 }
 
 // hasNewAnswers reports whether all agents have answered such a request.
-func (r *run) hasNewAnswers(f facts) bool { return r.hasRecentRequest(f) && f.allAnswered(r.Look) }
+func (r *run) hasNewAnswers(f facts) bool { return r.hasRecentRequest(f) && f.allAnswered(r.HealthSeq) }
 
 // unrelatedToHealth lists the reasons that a new health check cannot resolve. Requesting one would only delay the next restart.
 var unrelatedToHealth = []string{"preparing", "edit-by-hand", "restart-by-hand", "other-moves", "other-unproved", "window", "frozen",
@@ -37,7 +37,7 @@ func (r *run) refreshHealth(f facts, reasons []Reason) []Reason {
 	if r.hasPermit() && r.freePlaces(f) <= 0 {
 		return reasons
 	}
-	if r.isRequestDue(f, reasons, r.Asked, f.healthInterval(), f.allAnswered(r.Look)) {
+	if r.isRequestDue(f, reasons, r.Asked, f.healthInterval(), f.allAnswered(r.HealthSeq)) {
 		r.requestHealth(f)
 	}
 	return reasons

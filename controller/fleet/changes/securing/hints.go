@@ -21,10 +21,10 @@ func (s step) pendingHints() []Reason {
 	}
 
 	isBack := func(node string) bool { return s.shareRack(node, s.Last) && !s.isMissing(node) }
-	keeper, node := s.health.HintFor(isBack, s.Look)
+	keeper, node := s.health.HintFor(isBack, s.HealthSeq)
 	receiver := resource.Last(node)
 	if keeper == "" {
-		keeper, receiver = s.health.HintsCut(s.Look), "many nodes"
+		keeper, receiver = s.health.HintsCut(s.HealthSeq), "many nodes"
 	}
 	if keeper == "" {
 		return nil

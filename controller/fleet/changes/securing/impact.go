@@ -28,7 +28,7 @@ func (r *run) impact(f facts, p MigrationPlan) *rollout.PlanImpact {
 		out.Restarts = r.describeRestarts(f, restarts)
 	}
 	if restarts > 0 || len(p.Outages) > 0 {
-		outage := rollout.OutageOf(f.picture, p.Outages)
+		outage := rollout.OutageOf(f.topology, p.Outages)
 		out.Outage, out.Disrupts = outage.Text, outage.Disrupts
 	}
 

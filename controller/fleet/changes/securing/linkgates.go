@@ -104,7 +104,7 @@ func (s step) redial() cause.Code {
 }
 
 // linkSettings returns the internode settings that a node runs with, or will start with. It returns nil if they are unknown.
-func linkSettings(n *storeupdate.Standing) *nodeconfig.Internode {
+func linkSettings(n *storeupdate.NodeStatus) *nodeconfig.Internode {
 	s := runningSettings(n)
 	if !n.Running {
 		s = fileSettings(n)
@@ -182,7 +182,7 @@ func (r *run) linkChanges(f facts, members []*member, level int) (out []linkChan
 	return out
 }
 
-func (c linkChange) loses(peer *storeupdate.Standing) (_ Reason, lost bool) {
+func (c linkChange) loses(peer *storeupdate.NodeStatus) (_ Reason, lost bool) {
 	i := slices.IndexFunc(c.nodes, func(node string) bool { return node != peer.Node })
 	if i < 0 {
 		return Reason{}, false

@@ -102,7 +102,7 @@ func (d *draft) whyNoQuorumLogins() string {
 // hadLocalLogins is false where an operator has chosen the level for a large data centre. CSM changes that only on request.
 func (d *draft) hadLocalLogins() bool {
 	return d.requires(nodeconfig.LocalLogins) || slices.ContainsFunc(d.history, func(r *run) bool {
-		return slices.Contains(r.Spec.Doors, StageLocalLogins)
+		return slices.Contains(r.Spec.OptionalStages, StageLocalLogins)
 	})
 }
 

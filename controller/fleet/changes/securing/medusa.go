@@ -20,12 +20,12 @@ const medusa = "medusa"
 // hasMedusa reports whether an agent has found Medusa on its node. Apply does not read d.reported, so a choice that depends on it
 // must go into the Spec.
 func (d *draft) hasMedusa() bool {
-	return slices.ContainsFunc(d.reported, func(n hostnames.Node) bool { return n.Instance.HasMedusa })
+	return slices.ContainsFunc(d.reported, func(n hostnames.Host) bool { return n.Instance.HasMedusa })
 }
 
 // agentsServeMedusa reports whether Medusa is found, and needs no step by hand on any node.
 func (d *draft) agentsServeMedusa() bool {
-	return d.isRelease13 && d.hasMedusa() && !slices.ContainsFunc(d.reported, func(n hostnames.Node) bool {
+	return d.isRelease13 && d.hasMedusa() && !slices.ContainsFunc(d.reported, func(n hostnames.Host) bool {
 		return n.Instance.HasMedusa && !n.Instance.GetMigration().GetDoors().GetMedusa().GetAgentServes()
 	})
 }

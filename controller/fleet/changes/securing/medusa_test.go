@@ -12,7 +12,7 @@ import (
 )
 
 func withMedusa(found *agentv1.MedusaFacts) change {
-	return onNodes("a", func(n *storeupdate.Standing) { n.Migration.Doors.Medusa = found })
+	return onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Doors.Medusa = found })
 }
 
 func fromOrigin(edit func(*settings)) change {
@@ -26,7 +26,7 @@ func fromOrigin(edit func(*settings)) change {
 func TestNoStepStopsMedusasBackups(t *testing.T) {
 	const held = "backups-would-stop"
 	stock, bundled := withMedusa(&agentv1.MedusaFacts{IsRead: true}), withMedusa(&agentv1.MedusaFacts{IsRead: true, HasBundle: true})
-	jmxLogin := func(s *scene) { s.Spec.Doors = []string{nodeconfig.JMXLogin} }
+	jmxLogin := func(s *scene) { s.Spec.OptionalStages = []string{nodeconfig.JMXLogin} }
 	hadTLS := fromOrigin(func(s *settings) { *s = s.After(nodeconfig.Require, false) })
 	hadLogins := fromOrigin(requireLogins)
 
@@ -83,13 +83,13 @@ func TestAHeldBackupNeedsAPersonUnlessTheAgentIsAtWork(t *testing.T) {
 func draftOf(s *scene, roles *RingRoles) *draft {
 	d := &draft{run: s.run, facts: s.facts, roles: roles}
 	for _, n := range s.nodes {
-		d.reported = append(d.reported, hostnames.Node{Instance: &agentv1.InstanceFacts{HasMedusa: n.Migration.Doors.Medusa != nil, Migration: n.Migration}})
+		d.reported = append(d.reported, hostnames.Host{Instance: &agentv1.InstanceFacts{HasMedusa: n.Migration.Doors.Medusa != nil, Migration: n.Migration}})
 	}
 	return d
 }
 
 func medusaOnB(found *agentv1.MedusaFacts) change {
-	return onNodes("b", func(n *storeupdate.Standing) { n.Migration.Doors.Medusa = found })
+	return onNodes("b", func(n *storeupdate.NodeStatus) { n.Migration.Doors.Medusa = found })
 }
 
 func TestAgentsServeMedusaOnlyIfEachOneDoes(t *testing.T) {

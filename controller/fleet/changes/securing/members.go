@@ -94,7 +94,7 @@ func (r *run) acceptOutages(f facts) (accepted bool) {
 
 // highestLevel returns the highest level that a node has reached by one of these settings. Nodes are ahead of the run after the
 // restore of a backup, or if an operator went on by hand after an abort.
-func (r *run) highestLevel(f facts, kinds ...func(*storeupdate.Standing) *settings) (highest int) {
+func (r *run) highestLevel(f facts, kinds ...func(*storeupdate.NodeStatus) *settings) (highest int) {
 	levels := []int{0, nodeconfig.Accept, nodeconfig.Encrypt, nodeconfig.Require, nodeconfig.Logins}[:r.Spec.lastPass()+1]
 
 	for _, m := range r.members {

@@ -18,7 +18,7 @@ func (r *ring) exportOfFirstNode() string {
 }
 
 func TestPlanAndExportMoveTheOutboundKeystore(t *testing.T) {
-	r := withDoors(t, stock.After(nodeconfig.Require, false))
+	r := withOptionalStages(t, stock.After(nodeconfig.Require, false))
 	r.spec.Add = []string{nodeconfig.NodesOnly}
 	hash := r.plan().Hash
 	r.nodes[0].facts.Doors.HasOutboundKeystore = true
@@ -39,7 +39,7 @@ func TestPlanAndExportMoveTheOutboundKeystore(t *testing.T) {
 }
 
 func TestOnlyAPackagedCassandraNeedsADecisionAboutPackageUpgrades(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 
 	for path, want := range map[string]bool{
 		"/etc/cassandra/cassandra.yaml":      true,
@@ -58,7 +58,7 @@ func TestOnlyAPackagedCassandraNeedsADecisionAboutPackageUpgrades(t *testing.T) 
 }
 
 func TestThePlanWarnsOfPackageUpgradesOnlyIfItEditsTheScript(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	r.spec.Skip = append(r.spec.Skip, nodeconfig.PostQuantum)
 
 	for _, edits := range []bool{true, false} {
@@ -83,10 +83,10 @@ func TestThePlanWarnsOfPackageUpgradesOnlyIfItEditsTheScript(t *testing.T) {
 }
 
 func TestAKeyExchangeThatANodeCannotHaveIsNotRequiredAgain(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	r.finish(r.spec)
-	doors := r.nodes[1].facts.Doors
-	doors.CqlGroup, doors.Doors[2].Obstacle = "X25519", "Cassandra has not loaded BoringSSL"
+	reported := r.nodes[1].facts.Doors
+	reported.CqlGroup, reported.Doors[2].Obstacle = "X25519", "Cassandra has not loaded BoringSSL"
 	r.turn()
 
 	conditions := fmt.Sprint(r.protections().Status().Conditions)

@@ -57,11 +57,11 @@ func (r *run) outages(f facts, p MigrationPlan) (out []string) {
 		return out
 	}
 
-	for _, text := range f.picture.DataOutages(restarting) {
+	for _, text := range f.topology.DataOutages(restarting) {
 		add(text)
 	}
-	if len(f.picture.Disputed) > 0 && len(restarting) > 0 {
-		add("unknown for " + f.picture.Disputed[0] + ", because the agents report different replication; ask them again with `csm cluster health " +
+	if len(f.topology.Disputed) > 0 && len(restarting) > 0 {
+		add("unknown for " + f.topology.Disputed[0] + ", because the agents report different replication; ask them again with `csm cluster health " +
 			resource.Last(p.Cluster) + " --ask`")
 	}
 	return out
@@ -74,7 +74,7 @@ func (r *run) loginOutages(f facts) func(m *member, pass int) string {
 		isReplicated[pass] = r.replicatesBefore(pass)
 	}
 
-	replicated := f.picture
+	replicated := f.topology
 	replicated.Ring = replicated.WithReplicatedAuth()
 
 	return func(m *member, pass int) string {
@@ -82,11 +82,11 @@ func (r *run) loginOutages(f facts) func(m *member, pass int) string {
 			return ""
 		}
 
-		picture := f.picture
+		ringTopology := f.topology
 		if isReplicated[pass] {
-			picture = replicated
+			ringTopology = replicated
 		}
-		return picture.LoginOutage(m.node, r.roleReadLevel(f, m, pass))
+		return ringTopology.LoginOutage(m.node, r.roleReadLevel(f, m, pass))
 	}
 }
 

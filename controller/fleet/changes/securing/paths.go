@@ -52,7 +52,7 @@ func limitPaths(lines []string, kind string) []string {
 }
 
 // failedProofs gives the cause for each node whose certificate its neighbours have failed to verify. Several gates wait for that.
-func failedProofs(ctx context.Context, q state.Querier, nodes []storeupdate.Standing) (out []Reason, err error) {
+func failedProofs(ctx context.Context, q state.Querier, nodes []storeupdate.NodeStatus) (out []Reason, err error) {
 	for _, n := range nodes {
 		for _, s := range n.Stores {
 			if s.Proven || !n.Running {

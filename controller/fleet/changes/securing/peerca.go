@@ -17,8 +17,8 @@ func usesPeerCA(m *member) bool { return m.Origin.Internode.Peers != nodeconfig.
 
 func (f facts) isAdopting() bool { return slices.ContainsFunc(f.nodes, protection.IsAdopting) }
 
-func servesOtherCA(n storeupdate.Standing) bool {
-	return slices.ContainsFunc(n.Stores, func(s storeupdate.StoreStanding) bool { return s.Theirs })
+func servesOtherCA(n storeupdate.NodeStatus) bool {
+	return slices.ContainsFunc(n.Stores, func(s storeupdate.StoreStatus) bool { return s.Theirs })
 }
 
 func (d *draft) whyNoPeerCA() string {
@@ -33,7 +33,7 @@ func (d *draft) whyNoPeerCA() string {
 
 // mustEndAdoption reports whether a node that keeps its previous keystore is to get the peer CA.
 func (d *draft) mustEndAdoption() bool {
-	return d.isRelease13 && d.isAdopting() && d.addsPeerCA(d.Spec.Doors)
+	return d.isRelease13 && d.isAdopting() && d.addsPeerCA(d.Spec.OptionalStages)
 }
 
 func (r *run) addsPeerCA(optionalStages []string) bool {

@@ -10,10 +10,10 @@ import (
 
 func before13(s *scene) { s.isRelease13 = false }
 
-var keepsPreviousKeystore = onNodes("a", func(n *storeupdate.Standing) { n.Stores = []storeupdate.StoreStanding{{Kept: true}} })
+var keepsPreviousKeystore = onNodes("a", func(n *storeupdate.NodeStatus) { n.Stores = []storeupdate.StoreStatus{{Kept: true}} })
 
 func TestThePeerCAEndsTheWayBackOfAnAdoption(t *testing.T) {
-	nodesOnly := func(s *scene) { s.Spec.Doors = []string{nodeconfig.NodesOnly} }
+	nodesOnly := func(s *scene) { s.Spec.OptionalStages = []string{nodeconfig.NodesOnly} }
 	hasPeerCA := func(s *scene) {
 		for _, m := range s.members {
 			m.Origin.Internode.Peers = nodeconfig.OnlyPeerCA
@@ -31,7 +31,7 @@ func TestThePeerCAEndsTheWayBackOfAnAdoption(t *testing.T) {
 	r.gives("", "an adopted ring", keepsPreviousKeystore)
 	r.gives("", "no adoption, with controllers of 1.2", before13)
 	r.gives(finalizeFirst, "with controllers of 1.2", keepsPreviousKeystore, before13)
-	r.gives("run `csm cluster adopt ` first", "another CA", onNodes("a", func(n *storeupdate.Standing) { n.Stores = []storeupdate.StoreStanding{{Theirs: true}} }))
+	r.gives("run `csm cluster adopt ` first", "another CA", onNodes("a", func(n *storeupdate.NodeStatus) { n.Stores = []storeupdate.StoreStatus{{Theirs: true}} }))
 }
 
 func TestNoPassBeginsUntilTheAdoptionHasEnded(t *testing.T) {

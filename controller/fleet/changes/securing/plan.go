@@ -111,7 +111,7 @@ func (d *draft) hash(passes []PlannedPass) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(covered)))
 }
 
-func (d *draft) planNode(n *storeupdate.Standing, pass int) (p PlannedNode, takesPart bool) {
+func (d *draft) planNode(n *storeupdate.NodeStatus, pass int) (p PlannedNode, takesPart bool) {
 	p = PlannedNode{Node: n.Node, ManageYAML: n.Migration.GetManageYaml(), Hook: n.Migration.GetHook()}
 
 	switch m, file, running := d.member(n.Node), fileSettings(n), runningSettings(n); {
@@ -185,5 +185,5 @@ func (r *run) passTitle(pass int) string {
 // movesToPeerCA reports whether a pass only takes a step towards the peer CA.
 func (r *run) movesToPeerCA(pass int) bool {
 	isStep := pass == nodeconfig.Accept || pass == nodeconfig.Encrypt
-	return isStep && slices.Contains(r.Spec.Doors, nodeconfig.NodesOnly) && r.Secure.Stepwise && !r.Secure.runs(StageCertificates)
+	return isStep && slices.Contains(r.Spec.OptionalStages, nodeconfig.NodesOnly) && r.Secure.Stepwise && !r.Secure.runs(StageCertificates)
 }

@@ -56,7 +56,7 @@ func TestThePlanNamesGuardrailsOnlyWhenClientsStopBeingSuperusers(t *testing.T) 
 func TestARingThatHasBegunToUseThePeerCAFinishes(t *testing.T) {
 	origin := stock.After(nodeconfig.Require, false)
 	origin.Internode.Peers = nodeconfig.ServePeerCA
-	r := withDoors(t, origin)
+	r := withOptionalStages(t, origin)
 	r.spec.Skip = append(r.spec.Skip, nodeconfig.NodesOnly)
 
 	if got := stageState(r.plan(), nodeconfig.NodesOnly); got != "pending" {
@@ -65,7 +65,7 @@ func TestARingThatHasBegunToUseThePeerCAFinishes(t *testing.T) {
 }
 
 func TestARingThatHasLostThePeerCAAsAWholeReturnsStepByStep(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	r.finish(r.spec)
 	for _, n := range r.nodes {
 		n.file.Internode.Peers, n.running.Internode.Peers = nodeconfig.NoPeerCA, nodeconfig.NoPeerCA

@@ -18,7 +18,7 @@ func (r *ring) makePods(nodes ...*node) {
 	for _, n := range nodes {
 		n.facts.ManageYaml, n.facts.Hook = false, false
 		n.facts.Doors = &agentv1.DoorFacts{FollowsManifest: true, Keystore: "/tls/k.p12", Truststore: "/tls/t.p12"}
-		for _, name := range protection.Doors {
+		for _, name := range protection.Conditional {
 			n.facts.Doors.Doors = append(n.facts.Doors.Doors, &agentv1.Door{Name: name})
 		}
 	}
@@ -252,7 +252,7 @@ func TestARingOfHostsAndPodsHasTwoQuietPeriods(t *testing.T) {
 	r := toWatch(t, stock.After(nodeconfig.Encrypt, false), "aabb", time.Minute)
 	pods := r.nodes[2:]
 	r.makePods(pods...)
-	r.spec.Skip = protection.Doors
+	r.spec.Skip = protection.Conditional
 	if got, want := r.plan().Impact.Time, "with 2 quiet periods"; !strings.Contains(got, want) {
 		t.Errorf("the plan's time: got %q, want %q in it", got, want)
 	}

@@ -67,9 +67,9 @@ func (r *run) promiseQuorum(f facts) {
 
 // lossesWithout returns what the restart of one member costs, in the words of a promise.
 func (f facts) lossesWithout(m *member) (losses []string, isKnown bool) {
-	outage := f.picture.WithoutLogins().LostWithout(m.node)
+	outage := f.topology.WithoutLogins().LostWithout(m.node)
 	for _, l := range outage.Losses {
-		for _, name := range f.picture.PartsOf(l) {
+		for _, name := range f.topology.PartsOf(l) {
 			losses = append(losses, fmt.Sprintf("%s at %s", name, l.Level))
 		}
 	}
@@ -113,7 +113,7 @@ func (r *run) whyUnchecked(f facts, m *member) string {
 	if !r.judgesOutageOf(f, m) {
 		return ""
 	}
-	if unknown := f.picture.LostWithout(m.node).Unknown; len(unknown) > 0 {
+	if unknown := f.topology.LostWithout(m.node).Unknown; len(unknown) > 0 {
 		return unknown[0]
 	}
 	return ""
@@ -161,7 +161,7 @@ func (r *run) stopsLogins(f facts, m *member) bool {
 	if !r.KeepsLogins || !r.judgesOutageOf(f, m) {
 		return false
 	}
-	return r.usesLogins(f, r.Level) && f.picture.LoginOutage(m.node, r.roleReadLevel(f, m, r.Level)) != ""
+	return r.usesLogins(f, r.Level) && f.topology.LoginOutage(m.node, r.roleReadLevel(f, m, r.Level)) != ""
 }
 
 // lostLogins needs new answers, because the run itself may just have changed the replication.

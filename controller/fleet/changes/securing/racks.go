@@ -34,24 +34,24 @@ func (f facts) rackOf(node string) rack {
 
 func (f facts) shareRack(a, b string) bool { return f.rackOf(a) == f.rackOf(b) }
 
-// readPicture judges system_auth apart from the other keyspaces, because it matters only to passes with logins.
-func (f *facts) readPicture(ctx context.Context, q state.Querier, cluster string) (err error) {
-	if f.picture, err = ring.PictureOf(ctx, q, cluster, f.now); err != nil {
+// readTopology judges system_auth apart from the other keyspaces, because it matters only to passes with logins.
+func (f *facts) readTopology(ctx context.Context, q state.Querier, cluster string) (err error) {
+	if f.topology, err = ring.TopologyOf(ctx, q, cluster, f.now); err != nil {
 		return err
 	}
 	f.placeNodes()
 
-	f.hasWeakAuth = f.picture.RackHoldsLogins()
-	f.hasLogins = slices.ContainsFunc(f.nodes, func(n storeupdate.Standing) bool {
+	f.hasWeakAuth = f.topology.RackHoldsLogins()
+	f.hasLogins = slices.ContainsFunc(f.nodes, func(n storeupdate.NodeStatus) bool {
 		s := cmp.Or(runningSettings(&n), fileSettings(&n))
 		return s != nil && s.HasLogins()
 	})
 
-	f.judgeRacks(f.picture.WithoutLogins())
+	f.judgeRacks(f.topology.WithoutLogins())
 	return nil
 }
 
-func (f *facts) judgeRacks(p ring.Picture) {
+func (f *facts) judgeRacks(p ring.Topology) {
 	f.width, f.whyNarrow = ring.RackWidth, p.WhyOneByOne(storeupdate.Placed(f.nodes))
 	if f.whyNarrow != "" {
 		f.width = 1
@@ -61,23 +61,23 @@ func (f *facts) judgeRacks(p ring.Picture) {
 // placeNodes gives each node the place that the ring has for it. Its own agent may have started beside a stopped Cassandra.
 func (f *facts) placeNodes() {
 	for i := range f.nodes {
-		if at, isPlaced := f.picture.PlaceOf(f.nodes[i].Node); isPlaced {
+		if at, isPlaced := f.topology.PlaceOf(f.nodes[i].Node); isPlaced {
 			f.nodes[i].Datacenter, f.nodes[i].Rack = at.Datacenter, at.Rack
 		}
 	}
 
-	owners := slices.DeleteFunc(slices.Clone(f.nodes), func(n storeupdate.Standing) bool { return f.ownsNoToken(n.Node) })
+	owners := slices.DeleteFunc(slices.Clone(f.nodes), func(n storeupdate.NodeStatus) bool { return f.ownsNoToken(n.Node) })
 	f.datacenterSizes = protection.DatacenterSizes(owners)
 	for _, n := range f.nodes {
 		if f.ownsNoToken(n.Node) {
-			f.datacenterSizes[n.Node] = f.picture.Size(n.Datacenter)
+			f.datacenterSizes[n.Node] = f.topology.Size(n.Datacenter)
 		}
 	}
 }
 
 // ownsNoToken is true for a node that only coordinates queries, and for one that has left the ring.
 func (f facts) ownsNoToken(node string) bool {
-	return f.node(node).Met && f.picture.IsCoordinator(node)
+	return f.node(node).Met && f.topology.IsCoordinator(node)
 }
 
 // usesLogins reports whether a node may ask for logins during a pass.
@@ -188,7 +188,7 @@ func (r *run) fillPlaces(f facts, order []*member) []*member {
 	restart := step{run: r, facts: f, at: beforeRestart, subjects: candidates}
 	mayWait := f.now.Before(restart.repairWaitEnds())
 
-	next := r.takePlaces(f, candidates, func(m *member) bool { return mayWait && f.health.RepairWith(m.node, r.Look) != "" })
+	next := r.takePlaces(f, candidates, func(m *member) bool { return mayWait && f.health.RepairWith(m.node, r.HealthSeq) != "" })
 	if len(next) == 0 {
 		next = r.takePlaces(f, candidates, func(*member) bool { return false })
 	}

@@ -37,7 +37,7 @@ func (s step) runningRepairs() []Reason {
 	}
 
 	for _, m := range s.subjects {
-		if repair := s.health.RepairWith(m.node, s.Look); repair != "" {
+		if repair := s.health.RepairWith(m.node, s.HealthSeq); repair != "" {
 			return []Reason{{Code: "busy", Node: m.node, Until: until.UTC(), Cause: cause.Cause{Code: cause.RepairRuns, Node: m.node, Detail: repair}}}
 		}
 	}

@@ -118,7 +118,7 @@ func (r *run) mayBeBroken(f facts, m *member) bool {
 }
 
 // missingChanges returns the changes that the member's cassandra.yaml needs for the current level.
-func (r *run) missingChanges(m *member, n *storeupdate.Standing) []nodeconfig.KeyChange {
+func (r *run) missingChanges(m *member, n *storeupdate.NodeStatus) []nodeconfig.KeyChange {
 	have, want := fileSettings(n), r.settingsAt(m, r.Level)
 	if have == nil || want == nil {
 		return nil
@@ -126,22 +126,22 @@ func (r *run) missingChanges(m *member, n *storeupdate.Standing) []nodeconfig.Ke
 	return changesOn(n, nodeconfig.Changes(*have, *want, pathsOf(n)))
 }
 
-func pathsOf(n *storeupdate.Standing) nodeconfig.Paths {
+func pathsOf(n *storeupdate.NodeStatus) nodeconfig.Paths {
 	return nodeconfig.Paths{StoreFolder: n.Migration.GetStoreFolder(), ClientTruststore: n.Migration.GetClientTruststore(),
 		Keystore: n.Migration.GetDoors().GetKeystore(), Truststore: n.Migration.GetDoors().GetTruststore()}
 }
 
 // changesOn returns the changes as the agent of a node makes them.
-func changesOn(n *storeupdate.Standing, changes []nodeconfig.KeyChange) []nodeconfig.KeyChange {
-	doors := n.Migration.GetDoors()
+func changesOn(n *storeupdate.NodeStatus, changes []nodeconfig.KeyChange) []nodeconfig.KeyChange {
+	reported := n.Migration.GetDoors()
 	file := fileSettings(n)
 	acceptsTLS := file != nil && file.Internode.AcceptsTLS()
-	if doors.GetHasOutboundKeystore() && acceptsTLS { // or the agent removes it
+	if reported.GetHasOutboundKeystore() && acceptsTLS { // or the agent removes it
 		changes = peerca.WithOutboundKeystore(changes)
 	}
 
 	return slices.DeleteFunc(changes, func(c nodeconfig.KeyChange) bool {
 		isJMXLine := c.Section == nodeconfig.EnvFile && c.Key == nodeconfig.JMXClosed
-		return isJMXLine && doors.GetJmxNeedsNoLine()
+		return isJMXLine && reported.GetJmxNeedsNoLine()
 	})
 }

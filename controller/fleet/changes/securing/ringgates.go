@@ -27,7 +27,7 @@ func (s step) unfitNodes() (out []Reason) {
 }
 
 // unfitReasons returns why a node cannot take a step now.
-func unfitReasons(n *storeupdate.Standing) []Reason {
+func unfitReasons(n *storeupdate.NodeStatus) []Reason {
 	code, why := "agent", cause.Cause{Detail: rollout.WhyUnable(*n)}
 	switch {
 	case n.Mode != "manage":
@@ -117,7 +117,7 @@ func (s step) unsettledRing() (out []Reason) {
 var causedByADownNode = []string{memberDown, agentAway, "other-moves", "other-unproved"}
 
 // awaitsFirstAnswers reports whether some reports are still from before the last restart ended.
-func (s step) awaitsFirstAnswers() bool { return s.Asked <= s.Progress && !s.allAnswered(s.Look) }
+func (s step) awaitsFirstAnswers() bool { return s.Asked <= s.Progress && !s.allAnswered(s.HealthSeq) }
 
 func (s step) closedWindow() []Reason { return s.window }
 
@@ -163,8 +163,8 @@ func (s step) unhealthyRing() []Reason {
 	}
 
 	// Two answers are enough for a reload. A restart waits for all of them, because any member may have begun a repair.
-	out := s.holdsSince(s.Look)
-	if len(out) == 0 && !s.allAnswered(s.Look) {
+	out := s.holdsSince(s.HealthSeq)
+	if len(out) == 0 && !s.allAnswered(s.HealthSeq) {
 		return []Reason{checkingReason}
 	}
 	return out
@@ -172,8 +172,8 @@ func (s step) unhealthyRing() []Reason {
 
 // holdsSince returns what the answers to some health requests, and to all later ones, have against the step.
 func (s step) holdsSince(looks ...uint64) (out []Reason) {
-	for _, look := range looks {
-		weighed := s.health.Weigh(ring.Need{Look: look, Excused: s.excused})
+	for _, seq := range looks {
+		weighed := s.health.Weigh(ring.Need{HealthSeq: seq, Excused: s.excused})
 		for _, m := range s.subjects {
 			for _, h := range weighed.Holds(m.node) {
 				x := Reason{Code: h.Code, Cause: h.Cause}

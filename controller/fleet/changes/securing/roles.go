@@ -188,10 +188,10 @@ func (r *run) roleWork(f facts, logins RingLogins, actor string) (w RoleWork, er
 	w = RoleWork{Cluster: r.Spec.Cluster, Actor: actor, RingLogins: logins, Created: s.Created, Covered: s.Covered,
 		Replicate: s.runs(StageReplication) && !s.RolesWritten, KeepAccess: s.runs(StagePermissions) && !s.Finishing,
 		Connect: !s.skips(StageLogins), Finish: finish, Retire: finish && s.runs(StageRetire), RolesWritten: s.RolesWritten,
-		OwnSuperuser: slices.Contains(r.Spec.Doors, StageOwnSuperuser), MakesSuperuser: s.runs(StageSuperuser)}
+		OwnSuperuser: slices.Contains(r.Spec.OptionalStages, StageOwnSuperuser), MakesSuperuser: s.runs(StageSuperuser)}
 
 	if !s.RolesFinished { // otherwise no later request would take back the grant on all keyspaces
-		w.Review, w.IsFirst, w.WasOpen = slices.Contains(r.Spec.Doors, StageChosenAccess), r.isFirstSecuring(), r.wasOpen()
+		w.Review, w.IsFirst, w.WasOpen = slices.Contains(r.Spec.OptionalStages, StageChosenAccess), r.isFirstSecuring(), r.wasOpen()
 	}
 	return w, nil
 }

@@ -53,7 +53,7 @@ func (r *run) beginsWithRoles(f facts) bool {
 
 // awaitsKeyspaces reports whether no agent has read the keyspaces, but all will have a login for that before the first restart.
 func (r *run) awaitsKeyspaces(f facts) bool {
-	if !f.picture.LacksKeyspaces() {
+	if !f.topology.LacksKeyspaces() {
 		return false
 	}
 
@@ -65,7 +65,7 @@ func (r *run) awaitsKeyspaces(f facts) bool {
 // is judged by the keyspaces.
 func (r *run) foreseeRacks(f facts) facts {
 	if r.awaitsKeyspaces(f) {
-		f.judgeRacks(f.picture.WithoutKeyspaces())
+		f.judgeRacks(f.topology.WithoutKeyspaces())
 	}
 	return f
 }

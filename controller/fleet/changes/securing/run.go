@@ -42,15 +42,15 @@ type run struct {
 	Timed   int   `json:",omitempty"`
 	TimedMs int64 `json:",omitempty"`
 
-	// Look is the number of the newest health request, and Asked its time. Handshake is true if the agents must also test a
+	// HealthSeq is the number of the newest health request, and Asked its time. Handshake is true if the agents must also test a
 	// mutual handshake.
-	Look      uint64
+	HealthSeq uint64 `json:"Look"`
 	Asked     int64
 	Handshake bool
-	// Watching is true while the agents report changes unasked, so that their answers to Look stay valid. WitnessLook is the newest
+	// Watching is true while the agents report changes unasked, so that their answers to HealthSeq stay valid. WitnessSeq is the newest
 	// request to a few nodes since the last restart, or 0, and WitnessAsked its time.
 	Watching     bool   `json:",omitempty"`
-	WitnessLook  uint64 `json:",omitempty"`
+	WitnessSeq   uint64 `json:"WitnessLook,omitempty"`
 	WitnessAsked int64  `json:",omitempty"`
 	// Awaited lists the restarting nodes while the run waits for nothing else. Their permissions end by AwaitedUntil.
 	Awaited      []string `json:",omitempty"`
@@ -92,9 +92,9 @@ type member struct {
 	RestorePortFrom int `json:",omitempty"`
 	// KeepsQuorum is true if the plan has promised that the node's restart is no outage, and the operator has not given that up.
 	KeepsQuorum bool `json:",omitempty"`
-	// Look is the newest health request that went to this node and a few others. Recent is true if it was among the last to restart.
-	Look   uint64 `json:",omitempty"`
-	Recent bool   `json:",omitempty"`
+	// HealthSeq is the newest health request that went to this node and a few others. Recent is true if it was among the last to restart.
+	HealthSeq uint64 `json:"Look,omitempty"`
+	Recent    bool   `json:",omitempty"`
 }
 
 // securing is the stored part of a run that only the goal Secure has.
@@ -224,7 +224,7 @@ func (r *run) targetOf(m *member) *agentv1.MigrationTarget {
 	if r.Ended != 0 {
 		return nil
 	}
-	t := &agentv1.MigrationTarget{Handshake: r.Handshake, Look: m.Look, Watch: r.Watching, Relay: r.mayRelay(m)}
+	t := &agentv1.MigrationTarget{Handshake: r.Handshake, Look: m.HealthSeq, Watch: r.Watching, Relay: r.mayRelay(m)}
 	if r.Secure != nil && r.Secure.Proving && !r.Back {
 		t.Attempts = r.attempts()
 	}

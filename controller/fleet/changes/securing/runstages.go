@@ -30,7 +30,7 @@ func stageNames(matches func(*stage) bool) (names []string) {
 // has reports whether the ring is to end with a stage's result.
 func (r *run) has(x *stage) bool {
 	if x.isOptional() {
-		return slices.Contains(r.Spec.Doors, x.name)
+		return slices.Contains(r.Spec.OptionalStages, x.name)
 	}
 	return r.Secure != nil && !r.Secure.skips(x.name) && !r.Secure.skips(x.partOf)
 }

@@ -43,9 +43,9 @@ var stockSettings = settings{Authenticator: nodeconfig.NoLogins, Internode: node
 func newScene(goal string, level int, racks string) *scene {
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	s := &scene{seen: &ring.SeenClients{}}
-	s.run = &run{name: "run", Spec: Spec{Goal: goal, Quiet: time.Hour}, State: Running, Level: level, Look: lastRequest}
+	s.run = &run{name: "run", Spec: Spec{Goal: goal, Quiet: time.Hour}, State: Running, Level: level, HealthSeq: lastRequest}
 	s.facts = facts{now: now, index: 9, width: ring.RackWidth, frozen: map[string]string{}, datacenterSizes: map[string]int{},
-		byName: map[string]*storeupdate.Standing{}, clients: func() ring.SeenClients { return *s.seen }, isRelease13: true}
+		byName: map[string]*storeupdate.NodeStatus{}, clients: func() ring.SeenClients { return *s.seen }, isRelease13: true}
 	s.Progress, s.Asked, s.Listed, s.Watched = s.ago(5*time.Minute), s.ago(0), s.ago(0), s.ago(2*time.Hour)
 	if goal == Secure {
 		s.Secure = &securing{RolesWritten: true}
@@ -71,7 +71,7 @@ func newScene(goal string, level int, racks string) *scene {
 
 func (s *scene) addNode(name, datacenter, rack string) {
 	links := &agentv1.LinkCheck{Look: lastRequest, Encrypted: 1, HandshakePeer: "peer", Watches: true}
-	s.nodes = append(s.nodes, storeupdate.Standing{Node: name, Agent: fleetdb.Active, Mode: "manage", Connected: true, Running: true, Met: true,
+	s.nodes = append(s.nodes, storeupdate.NodeStatus{Node: name, Agent: fleetdb.Active, Mode: "manage", Connected: true, Running: true, Met: true,
 		Datacenter: datacenter, Rack: rack, Version: "5.0.8",
 		Migration: &agentv1.MigrationFacts{Hook: true, ManageYaml: true, Links: links, Doors: &agentv1.DoorFacts{}}})
 
@@ -80,10 +80,10 @@ func (s *scene) addNode(name, datacenter, rack string) {
 }
 
 func (s *scene) healthOf(node string) ring.MemberHealth {
-	h := ring.MemberHealth{Node: node, HostID: node, Address: node, Look: lastRequest, Seen: s.now}
+	h := ring.MemberHealth{Node: node, HostID: node, Address: node, HealthSeq: lastRequest, Seen: s.now}
 	for _, m := range s.members {
 		if m.node != node {
-			h.Witnesses = append(h.Witnesses, ring.Witness{Node: m.node, Up: true, State: "normal", Look: lastRequest, Seen: s.now})
+			h.Witnesses = append(h.Witnesses, ring.Witness{Node: m.node, Up: true, State: "normal", HealthSeq: lastRequest, Seen: s.now})
 		}
 	}
 	return h
@@ -188,7 +188,7 @@ func all(changes ...change) change {
 	}
 }
 
-func onNodes(nodes string, edit func(*storeupdate.Standing)) change {
+func onNodes(nodes string, edit func(*storeupdate.NodeStatus)) change {
 	return func(s *scene) {
 		for _, name := range letters(nodes) {
 			edit(s.node(name))
@@ -205,7 +205,7 @@ func onMembers(nodes string, edit func(*member)) change {
 }
 
 func onLinks(nodes string, edit func(*agentv1.LinkCheck)) change {
-	return onNodes(nodes, func(n *storeupdate.Standing) { edit(n.Migration.Links) })
+	return onNodes(nodes, func(n *storeupdate.NodeStatus) { edit(n.Migration.Links) })
 }
 
 func (s *scene) wire(node string, level int) *agentv1.TLSSettings {
@@ -217,13 +217,13 @@ func (s *scene) wire(node string, level int) *agentv1.TLSSettings {
 
 func fileAt(nodes string, level int) change {
 	return func(s *scene) {
-		onNodes(nodes, func(n *storeupdate.Standing) { n.Migration.File = s.wire(n.Node, level) })(s)
+		onNodes(nodes, func(n *storeupdate.NodeStatus) { n.Migration.File = s.wire(n.Node, level) })(s)
 	}
 }
 
 func runsAt(nodes string, level int) change {
 	return func(s *scene) {
-		onNodes(nodes, func(n *storeupdate.Standing) {
+		onNodes(nodes, func(n *storeupdate.NodeStatus) {
 			n.Migration.File, n.Migration.Running = s.wire(n.Node, level), s.wire(n.Node, level)
 		})(s)
 	}
@@ -243,7 +243,7 @@ func inPhase(nodes string, phase agentv1.StepPhase) change {
 	return func(s *scene) {
 		fileAt(nodes, s.Level)(s)
 		onMembers(nodes, func(m *member) { m.Step = 7 })(s)
-		onNodes(nodes, func(n *storeupdate.Standing) { n.Migration.Step, n.Migration.Phase = 7, phase })(s)
+		onNodes(nodes, func(n *storeupdate.NodeStatus) { n.Migration.Step, n.Migration.Phase = 7, phase })(s)
 	}
 }
 
@@ -278,19 +278,19 @@ func closing(code, nodes string) change {
 func seenDown(nodes string) change { return closing(memberDown, nodes) }
 
 func stopped(nodes string) change {
-	return all(onNodes(nodes, func(n *storeupdate.Standing) { n.Running = false }), seenDown(nodes))
+	return all(onNodes(nodes, func(n *storeupdate.NodeStatus) { n.Running = false }), seenDown(nodes))
 }
 
 func away(nodes string) change {
-	return all(onNodes(nodes, func(n *storeupdate.Standing) { n.Connected = false }), closing(agentAway, nodes))
+	return all(onNodes(nodes, func(n *storeupdate.NodeStatus) { n.Connected = false }), closing(agentAway, nodes))
 }
 
 func pods(nodes string) change {
-	return onNodes(nodes, func(n *storeupdate.Standing) { n.Migration.Doors.FollowsManifest = true })
+	return onNodes(nodes, func(n *storeupdate.NodeStatus) { n.Migration.Doors.FollowsManifest = true })
 }
 
 func byHand(nodes string) change {
-	return onNodes(nodes, func(n *storeupdate.Standing) { n.Migration.Hook = false })
+	return onNodes(nodes, func(n *storeupdate.NodeStatus) { n.Migration.Hook = false })
 }
 
 func unanswered(nodes string) change {
@@ -316,9 +316,9 @@ func justRestarted(s *scene) { s.Progress = s.Asked }
 // ringWith lets one member stand for each node. So the ring loses these keyspaces with any node, and nothing more with a second.
 func ringWith(singleReplica ...string) change {
 	return func(s *scene) {
-		s.picture.Ring = topology.New([]topology.Member{{Place: topology.Place{Datacenter: "dc0", Rack: "r0"}, State: topology.Normal, OwnsTokens: true}})
+		s.topology.Ring = topology.New([]topology.Member{{Place: topology.Place{Datacenter: "dc0", Rack: "r0"}, State: topology.Normal, OwnsTokens: true}})
 		for _, name := range singleReplica {
-			s.picture.Keyspaces = append(s.picture.Keyspaces,
+			s.topology.Keyspaces = append(s.topology.Keyspaces,
 				topology.Keyspace{Name: name, Strategy: topology.NetworkTopology, Factors: map[string]topology.Factor{"dc0": {Replicas: 1}}})
 		}
 	}

@@ -22,7 +22,7 @@ func decided(s *scene) any {
 func inState(state string) change { return func(s *scene) { s.State, s.Note = state, "first" } }
 
 func inOneRack(s *scene) {
-	onNodes(named(s.members), func(n *storeupdate.Standing) { n.Rack = "r0" })(s)
+	onNodes(named(s.members), func(n *storeupdate.NodeStatus) { n.Rack = "r0" })(s)
 }
 
 func TestARunRestartsOnlyWhileAllIsWell(t *testing.T) {
@@ -37,7 +37,7 @@ func TestARunRestartsOnlyWhileAllIsWell(t *testing.T) {
 	r.gives("halted 1 [] halted", "a node fails", failed)
 	r.gives("running 1 [] frozen", "the next node is frozen", func(s *scene) { s.frozen["a"] = "frozen" })
 	r.gives("running 1 [] restart-by-hand", "it has no hook", byHand("a"))
-	r.gives("running 1 [] preparing", "its report is of an earlier step", onNodes("a", func(n *storeupdate.Standing) { n.Migration.Step = 3 }))
+	r.gives("running 1 [] preparing", "its report is of an earlier step", onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Step = 3 }))
 
 	r.gives("running 1 [a] restarting", "a node has a permission", permitted("a"))
 	r.gives("running 1 [a] restarting", "it restarts for longer than that", restarting("a"), expired)
@@ -51,11 +51,11 @@ func TestARunRestartsOnlyWhileAllIsWell(t *testing.T) {
 
 	r.gives("halted 1 [] halted", "a file is put back", done("a"), fileAt("a", 0))
 	r.gives("halted 1 [] halted", "a node has started with an old file", done("a"), runsAt("a", 0), fileAt("a", 1))
-	r.gives("running 1 [b] restarting", "its running settings are unknown", done("a"), onNodes("a", func(n *storeupdate.Standing) { n.Migration.Running = nil }))
+	r.gives("running 1 [b] restarting", "its running settings are unknown", done("a"), onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Running = nil }))
 
 	r = ruleOf(t, MutualTLS, nodeconfig.Accept, "ab c d", func(s *scene) any {
 		s.advance(s.facts)
-		return fmt.Sprint(s.those(func(m *member) bool { return m.Until != 0 }), " ", s.Last, " ", s.Look != lastRequest)
+		return fmt.Sprint(s.those(func(m *member) bool { return m.Until != 0 }), " ", s.Last, " ", s.HealthSeq != lastRequest)
 	}, ready("abcd"), byRack)
 	r.gives("a a false", "a permission begins the turn of a rack")
 	r.gives("  true", "the ring is asked while a person restarts", byHand("a"), askedAgo(time.Minute))
@@ -68,7 +68,7 @@ func TestARunRestartsOnlyWhileAllIsWell(t *testing.T) {
 	r.gives("halted first", "the first cause stays", inState(Halted))
 	r.gives("running ", "a rollback has answered the failure", turning)
 	r.gives("running ", "the failure is from before the node's step", onMembers("a", func(m *member) { m.Step = 0 }),
-		onNodes("a", func(n *storeupdate.Standing) { n.Migration.Step = 0 }))
+		onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Step = 0 }))
 }
 
 func TestWhichNodesCountAsRestarting(t *testing.T) {
@@ -105,7 +105,7 @@ func TestWhatComesBetweenTwoPasses(t *testing.T) {
 
 	r = ruleOf(t, Secure, nodeconfig.Accept, "a b c", func(s *scene) any {
 		s.advance(s.facts)
-		return s.Look != lastRequest
+		return s.HealthSeq != lastRequest
 	}, done("abc"), lacksRoles, askedAgo(time.Hour))
 	r.gives(true, "the ring is asked while the roles wait")
 	r.gives(false, "but not outside a window", outsideWindow)
@@ -155,10 +155,10 @@ func TestPodsGetOnePatchForEachPass(t *testing.T) {
 	r.gives("running 0 [] frozen", "also on the way back", goingBack, runsAt("abc", 1), func(s *scene) { s.Level, s.frozen["a"] = 0, "frozen" })
 	r.gives("running 1 [] pods-restart", "one has the patch", fileAt("a", 1))
 	r.gives("done 3 []", "all run with the last", runsAt("abc", nodeconfig.Require), func(s *scene) { s.Level = nodeconfig.Require })
-	r.gives("running 1 [a] restarting", "a host restarts first", byRack, onNodes("ac", func(n *storeupdate.Standing) { n.Migration.Doors = nil }),
+	r.gives("running 1 [a] restarting", "a host restarts first", byRack, onNodes("ac", func(n *storeupdate.NodeStatus) { n.Migration.Doors = nil }),
 		done("c"), restarting("a"))
 	r.gives("running 1 [] apply-patch", "one never needed it", onMembers("a", func(m *member) { m.Origin = m.Origin.After(1, false) }), done("a"))
-	r.gives("running 1 [] apply-patch", "a host has the settings", onNodes("a", func(n *storeupdate.Standing) { n.Migration.Doors = nil }), done("a"))
+	r.gives("running 1 [] apply-patch", "a host has the settings", onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Doors = nil }), done("a"))
 	r.gives("running 1 [] preparing", "a restart without a change is a step", onMembers("a", func(m *member) { m.Force = true }))
 
 	r = ruleOf(t, MutualTLS, nodeconfig.Accept, "a b c", func(s *scene) any { return s.hasNewPod(s.facts, s.member("a")) }, pods("a"), runsAt("a", 1))
@@ -178,7 +178,7 @@ func TestAPodThatMayHaveJustStartedIsNoBlocker(t *testing.T) {
 	turned := func(code string) func(*scene) any {
 		return func(s *scene) any { return s.waitForNewPod(Reason{Code: code, Node: "a"}).Code }
 	}
-	noVersion := onNodes("a", func(n *storeupdate.Standing) { n.Version = "" })
+	noVersion := onNodes("a", func(n *storeupdate.NodeStatus) { n.Version = "" })
 
 	r := inPass(t, 0, turned("not-running"), stopped("a"))
 	r.gives("checking", "a pod", pods("a"))
@@ -206,7 +206,7 @@ func TestAPatchOfALaterPassIsNoticed(t *testing.T) {
 func TestAWeakenedNodeThatHasLostItsRingRestartsFirst(t *testing.T) {
 	secured := stockSettings.After(nodeconfig.Require, false)
 	loads := func(nodes string, x settings) change {
-		return onNodes(nodes, func(n *storeupdate.Standing) { n.Migration.File, n.Migration.Running = x.Proto(), x.Proto() })
+		return onNodes(nodes, func(n *storeupdate.NodeStatus) { n.Migration.File, n.Migration.Running = x.Proto(), x.Proto() })
 	}
 	weakened := onMembers("c", func(m *member) { m.Weakened = true })
 	optional, ownCA := secured, secured
@@ -250,8 +250,8 @@ func TestAWeakenedNodeThatHasLostItsRingRestartsFirst(t *testing.T) {
 	r = ruleOf(t, MutualTLS, 0, "a b c", mended, from(secured))
 	r.gives("c false", "one node has lost TLS", tls, loads("c", stockSettings))
 	r.gives("c false", "its file was repaired after its start", tls, loads("c", stockSettings), fileAt("c", 0))
-	r.gives("c false", "only its file has", tls, loads("c", stockSettings), onNodes("c", func(n *storeupdate.Standing) { n.Migration.Running = secured.Proto() }))
-	r.gives(" false", "its file is unreadable", tls, onNodes("c", func(n *storeupdate.Standing) { n.Migration.File = nil }))
+	r.gives("c false", "only its file has", tls, loads("c", stockSettings), onNodes("c", func(n *storeupdate.NodeStatus) { n.Migration.Running = secured.Proto() }))
+	r.gives(" false", "its file is unreadable", tls, onNodes("c", func(n *storeupdate.NodeStatus) { n.Migration.File = nil }))
 	r.gives(" true", "the ring would split", tls, loads("abc", stockSettings))
 	r.gives("abc false", "no link is concerned", requiring(nodeconfig.ClientTLS), loads("abc", stockSettings))
 	r.gives(" true", "the ring has lost its peer CA", requiring(nodeconfig.NodesOnly))
@@ -268,7 +268,7 @@ func TestAWeakenedNodeThatHasLostItsRingRestartsFirst(t *testing.T) {
 	r = ruleOf(t, Restart, 1, "a b c", weaker, from(secured), loads("a", stockSettings))
 	r.gives("would-weaken", "an edit since the plan")
 	r.gives("would-weaken", "an edit before the plan, of a required protection", from(stockSettings), tls)
-	r.gives("", "an unreadable file", onNodes("a", func(n *storeupdate.Standing) { n.Migration.File = nil }))
+	r.gives("", "an unreadable file", onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.File = nil }))
 
 	r = ruleOf(t, MutualTLS, 1, "a b c", weaker, from(secured), loads("a", stockSettings))
 	r.gives("", "a migration writes the file itself")
@@ -287,7 +287,7 @@ func TestARunKeepsThePromiseOfItsPlan(t *testing.T) {
 	r := inPass(t, 0, func(s *scene) any { return s.newPromise(s.facts) })
 	r.gives("<nil>", "the ring is unknown")
 	r.gives("&{[] false}", "nothing is lost", ringWith())
-	r.gives("&{[] true}", "the agents will get a login", rolesFirst, onNodes("abcdefghi", func(n *storeupdate.Standing) { n.Migration.CanRelay = true }))
+	r.gives("&{[] true}", "the agents will get a login", rolesFirst, onNodes("abcdefghi", func(n *storeupdate.NodeStatus) { n.Migration.CanRelay = true }))
 
 	r = inPass(t, 1, gateAt(beforeRestart, step.unnamedOutages), ringWith("shop"))
 	r.gives("outage-unplanned", "a new keyspace", promising())
@@ -337,12 +337,12 @@ func TestTheEditIsWhatTheAgentWouldWrite(t *testing.T) {
 		}
 		return len(keys)
 	}
-	outbound := onNodes("a", func(n *storeupdate.Standing) { n.Migration.Doors.HasOutboundKeystore = true })
-	noFile := onNodes("a", func(n *storeupdate.Standing) { n.Migration.File = nil })
+	outbound := onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Doors.HasOutboundKeystore = true })
+	noFile := onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.File = nil })
 
 	r := inPass(t, nodeconfig.Require, keys)
 	r.gives(4, "a plain node")
-	r.gives(3, "JMX is local already", onNodes("a", func(n *storeupdate.Standing) { n.Migration.Doors.JmxNeedsNoLine = true }))
+	r.gives(3, "JMX is local already", onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Doors.JmxNeedsNoLine = true }))
 	r.gives(5, "an outbound keystore follows", outbound)
 	r.gives(4, "the agent removes an unused one", outbound, fileAt("a", 0))
 	r.gives(4, "an unreadable file", outbound, noFile)
@@ -362,7 +362,7 @@ func TestADriftNamesTheFlagThatTheControllersKnow(t *testing.T) {
 }
 
 func TestANodeWhoseStepHasFailedRestartsFirst(t *testing.T) {
-	failed := onNodes("c", func(n *storeupdate.Standing) { n.Migration.AwaitsRetry = true })
+	failed := onNodes("c", func(n *storeupdate.NodeStatus) { n.Migration.AwaitsRetry = true })
 
 	r := inPass(t, nodeconfig.Accept, func(s *scene) any { return s.those(func(m *member) bool { return s.mayBeBroken(s.facts, m) }) })
 	r.gives("c", "it runs", failed)

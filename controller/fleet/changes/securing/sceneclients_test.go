@@ -90,16 +90,16 @@ func TestWhichClientsAPassWouldRefuse(t *testing.T) {
 }
 
 func TestRemoteUsersOfJMXHoldThePassThatClosesIt(t *testing.T) {
-	doors := func(names ...string) change { return func(s *scene) { s.Spec.Doors = names } }
-	remote := onNodes("a", func(n *storeupdate.Standing) { n.Migration.Doors.JmxClients = []string{clientHost} })
+	reported := func(names ...string) change { return func(s *scene) { s.Spec.OptionalStages = names } }
+	remote := onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Doors.JmxClients = []string{clientHost} })
 
-	r := inPass(t, nodeconfig.Require, gateAt(beforeEdit, step.jmxUsers), remote, doors(nodeconfig.JMXClosed))
+	r := inPass(t, nodeconfig.Require, gateAt(beforeEdit, step.jmxUsers), remote, reported(nodeconfig.JMXClosed))
 	r.gives("jmx-client", "it closes")
-	r.gives("", "it stays open", doors())
-	r.gives("", "it gets a login", doors(nodeconfig.JMXClosed, nodeconfig.JMXLogin))
-	r.gives("", "the operator has asked for it", func(s *scene) { s.Spec.Add = s.Spec.Doors })
+	r.gives("", "it stays open", reported())
+	r.gives("", "it gets a login", reported(nodeconfig.JMXClosed, nodeconfig.JMXLogin))
+	r.gives("", "the operator has asked for it", func(s *scene) { s.Spec.Add = s.Spec.OptionalStages })
 	r.gives("", "the user is allowed", allowing(allClients))
-	inPass(t, nodeconfig.Encrypt, r.ask, remote).gives("", "an earlier pass", doors(nodeconfig.JMXClosed))
+	inPass(t, nodeconfig.Encrypt, r.ask, remote).gives("", "an earlier pass", reported(nodeconfig.JMXClosed))
 }
 
 func TestEachRoleHasRightsBeforePermissionsAreChecked(t *testing.T) {
@@ -274,18 +274,18 @@ func TestAQuietPeriodCountsOnlyWhileAllListTheirClients(t *testing.T) {
 	r.gives("", "no canary is needed", blind("c"), done("c"), stopped("c"), skipping(StageLogins))
 	r.gives("", "it is removed", func(s *scene) { s.seen.Looks = append(s.seen.Looks, ring.Look{Node: "z", Unseen: "gone"}) })
 
-	isNew := onNodes("c", func(n *storeupdate.Standing) { n.Met, n.Running = false, false })
+	isNew := onNodes("c", func(n *storeupdate.NodeStatus) { n.Met, n.Running = false, false })
 	r.gives("", "it has never started", blind("c"), isNew)
-	r.gives("clients-unknown", "it runs outside the ring", blind("c"), onNodes("c", func(n *storeupdate.Standing) { n.Met = false }))
-	r.gives("clients-unknown", "it has stopped unseen", blind("c"), onNodes("c", func(n *storeupdate.Standing) { n.Running = false }))
+	r.gives("clients-unknown", "it runs outside the ring", blind("c"), onNodes("c", func(n *storeupdate.NodeStatus) { n.Met = false }))
+	r.gives("clients-unknown", "it has stopped unseen", blind("c"), onNodes("c", func(n *storeupdate.NodeStatus) { n.Running = false }))
 	rule{t, r.start, hasCause(cause.ListerStopped, beforeEdit, step.unwatchedClients)}.gives(true, "the remedy", blind("c"),
-		onNodes("c", func(n *storeupdate.Standing) { n.Running = false }))
+		onNodes("c", func(n *storeupdate.NodeStatus) { n.Running = false }))
 
 	cut := onLook("c", func(l *ring.Look) { l.Truncated = true })
 	r.gives("clients-unknown", "a cut list may hide a role", cut)
 	r.gives("", "but no client in plaintext", cut, skipping(StageLogins, StagePermissions))
 	r.gives("clients-unknown", "unless the agent has read only a part", cut, skipping(StageLogins, StagePermissions),
-		onNodes("c", func(n *storeupdate.Standing) { n.Connections = maxConnections }))
+		onNodes("c", func(n *storeupdate.NodeStatus) { n.Connections = maxConnections }))
 
 	r = rule{t, inPass(t, nodeconfig.Require, nil, skipping(StageLogins)).start, r.ask}
 	unreadable := onLook("c", func(l *ring.Look) { l.Unseen = "timeout" })

@@ -18,7 +18,7 @@ const wideRacks = "abcdefgh ijk lmn|o p q"
 func nextNodes(s *scene) any { return named(s.nextMembers(s.facts)) }
 
 func seeds(nodes string) change {
-	return onNodes(nodes, func(n *storeupdate.Standing) { n.Migration.IsSeed = true })
+	return onNodes(nodes, func(n *storeupdate.NodeStatus) { n.Migration.IsSeed = true })
 }
 
 func TestHowManyNodesRestartAtOnce(t *testing.T) {
@@ -93,7 +93,7 @@ func TestARackHasItsTurn(t *testing.T) {
 
 	r = inPass(t, nodeconfig.Accept, func(s *scene) any {
 		s.restartNext(s.facts)
-		return s.Look != lastRequest
+		return s.HealthSeq != lastRequest
 	}, byRack, done("ab"), ready("cd"), askedAgo(time.Second))
 	r.gives(true, "the next rack asks for hints", func(s *scene) { s.Progress = s.ago(0) })
 	r.gives(false, "only once")
@@ -111,7 +111,7 @@ func TestWhichNodesNeedNotBeUpForARestart(t *testing.T) {
 	r.gives("", "it renews", closing("other-moves", "e"))
 	r.gives("", "it is a pod", pods("e"), stopped("e"))
 	r.gives("", "it has no agent", seenDown("z"))
-	r.gives("", "the ring is unknown", stopped("e"), func(s *scene) { s.picture = ring.Picture{} })
+	r.gives("", "the ring is unknown", stopped("e"), func(s *scene) { s.topology = ring.Topology{} })
 
 	r.gives("", "its restart may have cut it off", done("e"), seenDown("e"))
 	r.gives("e", "it has stopped since", done("e"), stopped("e"))
@@ -130,14 +130,14 @@ func TestWhichNodesNeedNotBeUpForARestart(t *testing.T) {
 	r.gives(false, "a member without an agent")
 
 	r = inPass(t, nodeconfig.Accept, func(s *scene) any { return s.hasJustRestarted(s.facts, "a") }, byRack, done("a"))
-	r.gives(false, "a node without a rack, before any restart", onNodes("a", func(n *storeupdate.Standing) { n.Datacenter, n.Rack = "", "" }),
+	r.gives(false, "a node without a rack, before any restart", onNodes("a", func(n *storeupdate.NodeStatus) { n.Datacenter, n.Rack = "", "" }),
 		func(s *scene) { s.Last = "" })
 }
 
 func TestANodeThatIsDownRestartsLast(t *testing.T) {
 	r := inPass(t, nodeconfig.Accept, nextNodes, ringWith())
 	r.gives("b", "the first is down", stopped("a"))
-	r.gives("b", "it holds all others", stopped("a"), func(s *scene) { s.picture = ring.Picture{} })
+	r.gives("b", "it holds all others", stopped("a"), func(s *scene) { s.topology = ring.Topology{} })
 
 	r = inPass(t, nodeconfig.Accept, func(s *scene) any { return s.isHeldByMissing(s.facts, "a") })
 	r.gives(true, "the ring may need it", stopped("c"))

@@ -14,14 +14,14 @@ import (
 )
 
 func TestOnlyAFitNodeTakesAStep(t *testing.T) {
-	observing := onNodes("a", func(n *storeupdate.Standing) { n.Mode = "observe" })
-	held := onNodes("a", func(n *storeupdate.Standing) { n.Hold = "upgrade" })
+	observing := onNodes("a", func(n *storeupdate.NodeStatus) { n.Mode = "observe" })
+	held := onNodes("a", func(n *storeupdate.NodeStatus) { n.Hold = "upgrade" })
 
 	r := inPass(t, nodeconfig.Accept, gateAt(beforeRestart, step.unfitNodes))
 	r.gives("not-running", "it is down", stopped("a"))
 	r.gives("not-running", "also on the way back", stopped("a"), goingBack)
 	r.gives("agent", "it is held", held)
-	r.gives("agent", "its agent cannot read the file", onNodes("a", func(n *storeupdate.Standing) { n.Migration = nil }))
+	r.gives("agent", "its agent cannot read the file", onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration = nil }))
 
 	r = inPass(t, nodeconfig.Accept, gateAt(beforePass, step.unfitNodes))
 	r.gives("", "a pass begins without a node that is down", stopped("a"))
@@ -33,8 +33,8 @@ func TestOnlyAFitNodeTakesAStep(t *testing.T) {
 	r.gives(true, "its agent is away", away("a"))
 	r.gives(false, "it is held", held)
 
-	editing, detail := inPhase("a", agentv1.StepPhase_STEP_PHASE_EDITING), onNodes("a", func(n *storeupdate.Standing) { n.Migration.Detail = "disk full" })
-	noEdits := onNodes("a", func(n *storeupdate.Standing) { n.Migration.ManageYaml = false })
+	editing, detail := inPhase("a", agentv1.StepPhase_STEP_PHASE_EDITING), onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Detail = "disk full" })
+	noEdits := onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.ManageYaml = false })
 
 	r = inPass(t, nodeconfig.Accept, gateAt(beforeRestart, step.unpreparedNodes))
 	r.gives("preparing", "its agent edits", editing)
@@ -82,8 +82,8 @@ func TestARestartNeedsNewAnswersWithoutAnObjection(t *testing.T) {
 	r.gives("", "all have answered")
 	r.gives("checking", "one has not", unanswered("c"))
 	r.gives("busy", "another has objected", unanswered("c"), working("d", "stream"))
-	r.gives("checking", "no request was made", func(s *scene) { s.Look = 0 })
-	r.gives("checking", "no witness has answered", func(s *scene) { s.Look++ })
+	r.gives("checking", "no request was made", func(s *scene) { s.HealthSeq = 0 })
+	r.gives("checking", "no witness has answered", func(s *scene) { s.HealthSeq++ })
 
 	r = inPass(t, nodeconfig.Encrypt, gateAt(beforePass, step.oldAnswers), unanswered("c"))
 	r.gives("checking", "the links are about to change")
@@ -107,7 +107,7 @@ func TestTheRingIsAskedOnlyWhenThatCanHelp(t *testing.T) {
 	asks := func(reasons ...Reason) func(*scene) any {
 		return func(s *scene) any {
 			waits := s.step(beforeEdit, "a").refreshInWindow(append([]Reason{}, reasons...))
-			return fmt.Sprint(s.Look != lastRequest, " ", codes(waits))
+			return fmt.Sprint(s.HealthSeq != lastRequest, " ", codes(waits))
 		}
 	}
 
@@ -126,7 +126,7 @@ func TestTheRingIsAskedOnlyWhenThatCanHelp(t *testing.T) {
 	r.gives("false window", "no client matters", allowing(allClients))
 	r.gives("true checking window", "a quiet period goes on", done("b"))
 
-	large := func(s *scene) { s.nodes = make([]storeupdate.Standing, 500) }
+	large := func(s *scene) { s.nodes = make([]storeupdate.NodeStatus, 500) }
 	r = inPass(t, 1, func(s *scene) any { return s.healthInterval() }, large)
 	r.gives(2*time.Minute, "a large ring")
 }
@@ -189,7 +189,7 @@ func TestWhichSettingsCannotLink(t *testing.T) {
 
 func TestARestartCutsOffNoPeer(t *testing.T) {
 	lost := gateAt(beforeRestart, step.lostLinks)
-	unknown := onNodes("a", func(n *storeupdate.Standing) { n.Migration.Running = nil })
+	unknown := onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Running = nil })
 
 	r := ruleOf(t, MutualTLS, nodeconfig.Encrypt, "a b c", lost)
 	r.gives("", "all accept TLS")
@@ -206,7 +206,7 @@ func TestARestartCutsOffNoPeer(t *testing.T) {
 	back(nodeconfig.Encrypt).gives("", "the way back keeps TLS")
 	back(nodeconfig.Accept).gives("peer-unknown", "it stops dialling with TLS")
 	back(0).gives("peer-unknown", "it stops accepting TLS")
-	back(0).gives("", "it never did", runsAt("a", 0), onNodes("a", func(n *storeupdate.Standing) { n.Migration.Running.VerifyEndpoints = true }))
+	back(0).gives("", "it never did", runsAt("a", 0), onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Running.VerifyEndpoints = true }))
 
 	r = ruleOf(t, MutualTLS, nodeconfig.Encrypt, "a b c", gateAt(beforePass, step.lostLinks), runsAt("c", 0), runsAt("a", 3))
 	r.gives("peer-cut-off", "nodes with other settings are judged apart")
@@ -217,14 +217,14 @@ func TestARestartCutsOffNoPeer(t *testing.T) {
 	r.gives(1, "all change alike")
 	r.gives(2, "one gets other settings", onMembers("c", func(m *member) { m.Origin.Internode.VerifyEndpoints = true }))
 
-	edited := onNodes("a", func(n *storeupdate.Standing) { n.Migration.File.Internode = "all" })
+	edited := onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.File.Internode = "all" })
 	r = ruleOf(t, Restart, 1, "a b", lost)
 	r.gives("peer-cut-off", "a plain restart loads an edit", edited)
-	r.gives("", "its file is unreadable", onNodes("a", func(n *storeupdate.Standing) { n.Migration.File = nil }))
+	r.gives("", "its file is unreadable", onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.File = nil }))
 
 	undo := hasCause(cause.LinksEdited, beforeRestart, step.lostLinks)
 	rule{t, r.start, undo}.gives(true, "the edit is to blame", edited)
-	rule{t, r.start, undo}.gives(false, "the peer's agent is", away("b"), onNodes("a", func(n *storeupdate.Standing) { n.Migration.Running.Internode = "all" }))
+	rule{t, r.start, undo}.gives(false, "the peer's agent is", away("b"), onNodes("a", func(n *storeupdate.NodeStatus) { n.Migration.Running.Internode = "all" }))
 	ruleOf(t, MutualTLS, nodeconfig.Encrypt, "a b", undo).gives(false, "the peer's settings are", runsAt("b", 0))
 }
 
@@ -238,18 +238,18 @@ func watching(s *scene) { s.Watching = true }
 // witnessing lets these nodes answer a request to witnesses.
 func witnessing(nodes string) change {
 	return func(s *scene) {
-		s.WitnessLook, s.WitnessAsked = witnessRequest, s.ago(0)
-		onMembers(nodes, func(m *member) { m.Look = witnessRequest })(s)
+		s.WitnessSeq, s.WitnessAsked = witnessRequest, s.ago(0)
+		onMembers(nodes, func(m *member) { m.HealthSeq = witnessRequest })(s)
 		onLinks(nodes, func(l *agentv1.LinkCheck) { l.Look = witnessRequest })(s)
 
 		for i := range s.health.Members {
 			h := &s.health.Members[i]
 			if strings.Contains(nodes, h.Node) {
-				h.Look = witnessRequest
+				h.HealthSeq = witnessRequest
 			}
 			for j, w := range h.Witnesses {
 				if strings.Contains(nodes, w.Node) {
-					h.Witnesses[j].Look = witnessRequest
+					h.Witnesses[j].HealthSeq = witnessRequest
 				}
 			}
 		}
@@ -262,19 +262,19 @@ func TestALargeRingAsksWitnessesBeforeEachRestart(t *testing.T) {
 	r := ruleOf(t, Secure, nodeconfig.Accept, largeRing, gateAt(beforeRestart, step.unhealthyRing), watching)
 	r.gives("", "they have answered", witnessing("abc"))
 	r.gives("checking", "none was asked")
-	r.gives("checking", "the node itself was not", witnessing("abc"), onMembers("a", func(m *member) { m.Look = 0 }))
+	r.gives("checking", "the node itself was not", witnessing("abc"), onMembers("a", func(m *member) { m.HealthSeq = 0 }))
 	r.gives("checking", "long ago", witnessing("abc"), func(s *scene) { s.WitnessAsked = s.ago(time.Hour) })
 	r.gives("checking", "one has not answered", witnessing("abcd"), silent("d"))
 	r.gives("busy", "and another objects", witnessing("abcd"), silent("d"), working("e", "stream"))
 	r.gives("", "it cannot answer", witnessing("abcd"), silent("d"), away("d"))
-	r.gives("", "it has missed an earlier request", witnessing("abcd"), silent("d"), func(s *scene) { s.member("d").Look += 2 })
+	r.gives("", "it has missed an earlier request", witnessing("abcd"), silent("d"), func(s *scene) { s.member("d").HealthSeq += 2 })
 	r.gives("checking", "the ring does not watch", witnessing("abc"), func(s *scene) { s.Watching = false })
 	r.gives("", "any witness serves within a rack", byRack, done("bc"), witnessing("d"))
 	rule{t, r.start, gateAt(beforePatch, step.unhealthyRing)}.gives("", "so does a patch")
 
 	r = ruleOf(t, Secure, nodeconfig.Accept, largeRing, func(s *scene) any {
 		s.noteRestart(s.facts, s.member("b"))
-		return fmt.Sprint(s.Look, s.WitnessLook, " ", s.those(func(m *member) bool { return m.Recent }))
+		return fmt.Sprint(s.HealthSeq, s.WitnessSeq, " ", s.those(func(m *member) bool { return m.Recent }))
 	}, done("ab"), onMembers("a", func(m *member) { m.Recent = true }))
 	r.gives("9 0 a", "a restart outdates the ring's answers")
 	r.gives("5 0 b", "or those of the witnesses", watching, witnessing("abc"))
@@ -284,7 +284,7 @@ func TestALargeRingAsksWitnessesBeforeEachRestart(t *testing.T) {
 	asked := func(next string) func(*scene) any {
 		return func(s *scene) any {
 			s.step(beforeRestart, next).askWitnesses()
-			return s.those(func(m *member) bool { return m.Look == s.index })
+			return s.those(func(m *member) bool { return m.HealthSeq == s.index })
 		}
 	}
 	reads := func(member, witness int) change {
@@ -311,7 +311,7 @@ func TestWhomAWaitingRestartAsksAgain(t *testing.T) {
 	asks := func(reasons ...Reason) func(*scene) any {
 		return func(s *scene) any {
 			s.step(beforeRestart, "a").refreshForRestart(reasons)
-			return map[[2]bool]string{{true, false}: "all", {false, true}: "witnesses"}[[2]bool{s.Look == s.index, s.WitnessLook == s.index}]
+			return map[[2]bool]string{{true, false}: "all", {false, true}: "witnesses"}[[2]bool{s.HealthSeq == s.index, s.WitnessSeq == s.index}]
 		}
 	}
 	witnessesAgo := func(d time.Duration) change { return func(s *scene) { s.WitnessAsked = s.ago(d) } }
@@ -322,7 +322,7 @@ func TestWhomAWaitingRestartAsksAgain(t *testing.T) {
 	r := waitingFor(Reason{Code: "busy"})
 	r.gives("witnesses", "a new answer may help")
 	r.gives("", "the last is very recent", witnessesAgo(0))
-	r.gives("witnesses", "but for another node", witnessesAgo(0), onMembers("a", func(m *member) { m.Look = 0 }))
+	r.gives("witnesses", "but for another node", witnessesAgo(0), onMembers("a", func(m *member) { m.HealthSeq = 0 }))
 	r.gives("all", "the ring does not watch yet", func(s *scene) { s.Watching = false })
 	r.gives("all", "or not all of it", unanswered("k"), askedAgo(time.Hour))
 	r.gives("", "outside a window", outsideWindow)

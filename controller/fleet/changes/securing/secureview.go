@@ -100,9 +100,9 @@ func (m Migrations) IsUnused(ctx context.Context, cluster string) (bool, error) 
 			return false, nil
 		}
 
-		picture, err := ring.PictureOf(ctx, q, cluster, m.Clock.Now())
+		ringTopology, err := ring.TopologyOf(ctx, q, cluster, m.Clock.Now())
 		isOfUser := func(k topology.Keyspace) bool { return k.Name != topology.AuthKeyspace } // agents leave out Cassandra's others
-		return len(picture.Keyspaces) > 0 && !slices.ContainsFunc(picture.Keyspaces, isOfUser), err
+		return len(ringTopology.Keyspaces) > 0 && !slices.ContainsFunc(ringTopology.Keyspaces, isOfUser), err
 	})
 }
 
@@ -120,7 +120,7 @@ func (r *run) describeStages() (out []SecureStage) {
 		if x.name == StageEncryption && s.skips(StageClientCertificates) {
 			v.Title = "require mutual TLS between nodes, and TLS from clients"
 		}
-		if x.name == StagePermissions && slices.Contains(r.Spec.Doors, StageChosenAccess) {
+		if x.name == StagePermissions && slices.Contains(r.Spec.OptionalStages, StageChosenAccess) {
 			v.Title = "check permissions"
 		}
 
@@ -166,7 +166,7 @@ func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
 	v.brief = len(d.briefClients())
 	v.Applications, v.AgentApplications = d.foundApplications()
 	v.CanSkip, v.CanAdd = stageNames(func(*stage) bool { return true }), stageNames((*stage).canBeAdded)
-	v.Keyspaces, v.KeepsLogins, v.IsFirst = d.picture.Names, d.keepsLogins(), d.isFirstSecuring()
+	v.Keyspaces, v.KeepsLogins, v.IsFirst = d.topology.Names, d.keepsLogins(), d.isFirstSecuring()
 	if d.roles != nil {
 		v.Roles, v.HasSuperuser = d.roles.Names, d.roles.HasOwnSuperuser
 		v.Keyspaces = append(slices.Clone(d.roles.Keyspaces), topology.AuthKeyspace)

@@ -69,9 +69,9 @@ type Spec struct {
 	Skip []string `json:",omitempty"`
 	// Seen names the stages whose results the ring's roles already show. Plan and Start set it.
 	Seen []string `json:",omitempty"`
-	// Add names the optional stages that the operator asks for. Doors are all that the run has; Plan and Start set them.
-	Add   []string `json:",omitempty"`
-	Doors []string `json:",omitempty"`
+	// Add names the optional stages that the operator asks for. OptionalStages are all that the run has; Plan and Start set them.
+	Add            []string `json:",omitempty"`
+	OptionalStages []string `json:"Doors,omitempty"`
 }
 
 func (s Spec) check() error {
@@ -93,7 +93,7 @@ func specOf(w *clusterv1.MigrationSpec) Spec {
 	s := Spec{Cluster: w.GetCluster(), Goal: w.GetGoal(), VerifyEndpoints: w.GetVerifyEndpoints(), ByRack: w.GetByRack(),
 		WholeRacks: w.GetWholeRacks(), Quiet: time.Duration(w.GetQuietMs()) * time.Millisecond, Windows: w.GetWindows()}
 	if s.Goal == Secure {
-		s.Skip, s.Seen, s.Add, s.Doors = w.Skip, w.Seen, w.Add, w.Doors
+		s.Skip, s.Seen, s.Add, s.OptionalStages = w.Skip, w.Seen, w.Add, w.Doors
 	}
 	return s
 }
@@ -128,7 +128,7 @@ func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, acto
 	s = d.request
 	return m.propose(ctx, s.Cluster, actor, reason, &clusterv1.StartMigration{PlanHash: hash,
 		Spec: &clusterv1.MigrationSpec{Cluster: s.Cluster, Goal: s.Goal, VerifyEndpoints: s.VerifyEndpoints, ByRack: s.ByRack,
-			WholeRacks: s.WholeRacks, QuietMs: s.Quiet.Milliseconds(), Windows: s.Windows, Skip: s.Skip, Seen: s.Seen, Add: s.Add, Doors: s.Doors}})
+			WholeRacks: s.WholeRacks, QuietMs: s.Quiet.Milliseconds(), Windows: s.Windows, Skip: s.Skip, Seen: s.Seen, Add: s.Add, Doors: s.OptionalStages}})
 }
 
 // Set pauses, resumes, rolls back or aborts a migration.

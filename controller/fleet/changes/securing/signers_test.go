@@ -34,7 +34,7 @@ func (r *ring) nameCQLCA() {
 }
 
 func TestThePlanSaysThatItWaitsForAnotherCA(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	r.nameCQLCA()
 
 	p := r.plan()
@@ -47,7 +47,7 @@ func TestThePlanSaysThatItWaitsForAnotherCA(t *testing.T) {
 }
 
 func TestAClusterOfAnotherCAGetsNoSharedKeystore(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	r.nameCQLCA()
 	r.spec.Skip = append(r.spec.Skip, nodeconfig.NodesOnly)
 
@@ -59,7 +59,7 @@ func TestAClusterOfAnotherCAGetsNoSharedKeystore(t *testing.T) {
 func TestNodesOnlyStaysWhileAnotherCAWouldReachTheInternodePort(t *testing.T) {
 	for store, isRefused := range map[string]bool{"node": true, "client": false} {
 		t.Run(store, func(t *testing.T) {
-			r := withDoors(t, stock.After(nodeconfig.Require, false))
+			r := withOptionalStages(t, stock.After(nodeconfig.Require, false))
 			for _, n := range r.nodes {
 				n.Store.Store = store
 			}

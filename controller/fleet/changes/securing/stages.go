@@ -39,7 +39,7 @@ type stage struct {
 	// partOf is the stage that includes this one by default. A run stores the part only if the operator has chosen about it.
 	partOf string
 
-	// obstacle makes the stage optional: a run has it only in Spec.Doors. It says why the ring cannot have the stage, or returns "".
+	// obstacle makes the stage optional: a run has it only in Spec.OptionalStages. It says why the ring cannot have the stage, or returns "".
 	obstacle func(*draft) string
 	// isDefault reports whether a run has an optional stage without --add. It must cut off no known user.
 	isDefault func(*draft) bool

@@ -14,7 +14,7 @@ import (
 
 const finalizeFirst = "run `csm system finalize-upgrade --reason ...` first"
 
-func (r *run) hasJMXLogin() bool { return slices.Contains(r.Spec.Doors, nodeconfig.JMXLogin) }
+func (r *run) hasJMXLogin() bool { return slices.Contains(r.Spec.OptionalStages, nodeconfig.JMXLogin) }
 
 func (d *draft) whyNoJMXLogin() string {
 	return d.cluster.Obstacle(nodeconfig.JMXLogin)
@@ -37,7 +37,7 @@ func (d *draft) warnOfJMXLogin(a *advice) {
 	a.note("remote JMX sends its passwords in clear, so the verdict is \"At risk\" until you turn on its TLS (docs/guides/doors.md#jmx-over-tls)")
 }
 
-func storagePortOf(n *storeupdate.Standing) string {
+func storagePortOf(n *storeupdate.NodeStatus) string {
 	return strconv.Itoa(int(n.Migration.GetDoors().GetStoragePort()))
 }
 

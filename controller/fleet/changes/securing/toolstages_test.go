@@ -15,11 +15,11 @@ func withTools(t *testing.T) (*ring, nodeconfig.Settings) {
 	origin := stock
 	origin.SSLStoragePort = "7001"
 
-	r := withDoors(t, origin)
+	r := withOptionalStages(t, origin)
 	for _, n := range r.nodes {
-		doors := n.facts.Doors
-		doors.StoragePort = 7000
-		doors.Doors = append(doors.Doors, &agentv1.Door{Name: nodeconfig.JMXLogin}, &agentv1.Door{Name: nodeconfig.RestorePort})
+		reported := n.facts.Doors
+		reported.StoragePort = 7000
+		reported.Doors = append(reported.Doors, &agentv1.Door{Name: nodeconfig.JMXLogin}, &agentv1.Door{Name: nodeconfig.RestorePort})
 	}
 	r.turn()
 	return r, origin

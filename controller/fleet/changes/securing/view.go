@@ -202,7 +202,7 @@ func (r *run) awaitsFirstPass() bool {
 	return more && r.firstPass() > 0
 }
 
-func (r *run) describeNode(f facts, m *member, n *storeupdate.Standing) MigrationNode {
+func (r *run) describeNode(f facts, m *member, n *storeupdate.NodeStatus) MigrationNode {
 	v := MigrationNode{Node: n.Node, Datacenter: n.Datacenter, Rack: n.Rack, Phase: "preparing"}
 	switch phase := phaseOf(m, n); {
 	case f.isRestarting(m):

@@ -52,10 +52,10 @@ func (d *draft) advise(p MigrationPlan) advice {
 		a.warn("the list of clients is incomplete: %s", blind[0].Cause.Message())
 	}
 
-	for _, door := range d.cluster.OpenDoors() {
-		getsLogin := door.Name == nodeconfig.JMXClosed && d.hasJMXLogin()
-		if !slices.Contains(d.Spec.Doors, door.Name) && !getsLogin {
-			a.warn("stays open: %s; %s", door.Message, door.Remedy)
+	for _, open := range d.cluster.OpenDoors() {
+		getsLogin := open.Name == nodeconfig.JMXClosed && d.hasJMXLogin()
+		if !slices.Contains(d.Spec.OptionalStages, open.Name) && !getsLogin {
+			a.warn("stays open: %s; %s", open.Message, open.Remedy)
 		}
 	}
 	if d.Spec.WholeRacks {
@@ -95,7 +95,7 @@ const packageFolder = "/etc/cassandra/"
 
 func (d *draft) adviseOnScript(a *advice) {
 	repair := "`csm protection repair " + resource.Last(d.Spec.Cluster) + "`"
-	mayBePackaged := func(n hostnames.Node) bool {
+	mayBePackaged := func(n hostnames.Host) bool {
 		return n.Instance.ConfigPath == "" || strings.HasPrefix(n.Instance.ConfigPath, packageFolder)
 	}
 
@@ -186,7 +186,7 @@ func (d *draft) warnOfJMX(a *advice) {
 	if d.hasJMXLogin() {
 		return
 	}
-	if !slices.ContainsFunc(d.cluster.OpenDoors(), func(door protection.OpenDoor) bool { return door.Name == nodeconfig.JMXClosed }) {
+	if !slices.ContainsFunc(d.cluster.OpenDoors(), func(open protection.OpenDoor) bool { return open.Name == nodeconfig.JMXClosed }) {
 		return
 	}
 

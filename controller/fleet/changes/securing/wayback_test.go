@@ -38,7 +38,7 @@ func (r *ring) refusesUndo(name, next string) {
 }
 
 func TestEveryRunCanBeUndoneNewestFirst(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	plain, restart := r.spec, securing.Spec{Cluster: r.spec.Cluster, Goal: securing.Restart}
 	first := plain
 	first.Skip = append([]string{"nodes-only", "jmx", "post-quantum"}, plain.Skip...)
@@ -79,7 +79,7 @@ func TestEveryRunCanBeUndoneNewestFirst(t *testing.T) {
 }
 
 func TestARunThatALaterRollbackHasUndoneRestartsNothing(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	first := r.finish(r.spec)
 	for _, n := range r.nodes {
 		n.file, n.running = stock, stock
@@ -108,7 +108,7 @@ func TestASingleNodeThatHasGotAPeerGoesBackInThreePasses(t *testing.T) {
 }
 
 func TestARunOfADeletedClusterDoesNotTouchItsSuccessor(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	old := r.finish(r.spec)
 	for len(r.nodes) > 0 {
 		node := r.nodes[len(r.nodes)-1].Node

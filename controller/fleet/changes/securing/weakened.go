@@ -45,7 +45,7 @@ func (f facts) ringLacks(property func(nodeconfig.Internode) bool) bool {
 }
 
 func (f facts) someNodeHas(property func(nodeconfig.Internode) bool) bool {
-	return slices.ContainsFunc(f.nodes, func(n storeupdate.Standing) bool { return linkSettings(&n) != nil && property(*linkSettings(&n)) })
+	return slices.ContainsFunc(f.nodes, func(n storeupdate.NodeStatus) bool { return linkSettings(&n) != nil && property(*linkSettings(&n)) })
 }
 
 // needsPasses reports whether the whole ring has lost a protection of its links, so that markWeakened does not restore it.
@@ -67,7 +67,7 @@ func (r *run) firstPass() int {
 }
 
 // planRestoring completes a weakened member's part in pass 0.
-func planRestoring(p PlannedNode, m *member, n *storeupdate.Standing) PlannedNode {
+func planRestoring(p PlannedNode, m *member, n *storeupdate.NodeStatus) PlannedNode {
 	if file := fileSettings(n); file != nil {
 		p.Changes = nodeconfig.Differences(*file, m.Origin)
 	}

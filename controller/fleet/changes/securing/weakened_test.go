@@ -48,7 +48,7 @@ func TestSecuringDeclaresWhatItDidNotSkip(t *testing.T) {
 
 	want := slices.DeleteFunc(protection.Names(), func(name string) bool {
 		p := nodeconfig.ProtectionNamed(name)
-		return name == nodeconfig.AuditLogOn || p.IsDoor || p.IsExtra // these agents report no doors
+		return name == nodeconfig.AuditLogOn || p.IsConditional || p.IsExtra // these agents report no conditional protections
 	})
 	if got := target.Protection.GetRequired(); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -33,7 +33,7 @@ func (f facts) healthInterval() time.Duration {
 	return min(max(time.Duration(len(f.nodes))*intervalPerNode, ring.HealthRequestInterval), maxInterval)
 }
 
-func (r *run) stopWatching() { r.Watching, r.WitnessLook, r.WitnessAsked = false, 0, 0 }
+func (r *run) stopWatching() { r.Watching, r.WitnessSeq, r.WitnessAsked = false, 0, 0 }
 
 // needsNoNewLists reports whether the agents keep their lists of clients current, or no node can restart anyway.
 func (r *run) needsNoNewLists(f facts) bool {
@@ -44,7 +44,7 @@ func (r *run) needsNoNewLists(f facts) bool {
 }
 
 // isWatched reports whether all agents have begun to watch.
-func (r *run) isWatched(f facts) bool { return r.Watching && f.allAnswered(r.Look) }
+func (r *run) isWatched(f facts) bool { return r.Watching && f.allAnswered(r.HealthSeq) }
 
 // ignoresWatch reports whether a member's agent has not said that it watches, as after its own restart.
 func (f facts) ignoresWatch(m *member) bool {
@@ -63,12 +63,12 @@ func (r *run) noteRestart(f facts, restarted *member) {
 		return
 	}
 
-	if r.WitnessLook != 0 {
+	if r.WitnessSeq != 0 {
 		for _, m := range r.members {
 			m.Recent = false
 		}
 	}
-	restarted.Recent, r.WitnessLook, r.WitnessAsked = true, 0, 0
+	restarted.Recent, r.WitnessSeq, r.WitnessAsked = true, 0, 0
 }
 
 // witnessReasons needs new answers of the witnesses, and no objection in any other answer since the whole ring was asked.
@@ -77,12 +77,12 @@ func (s step) witnessReasons() []Reason {
 		return []Reason{checkingReason}
 	}
 
-	looks := []uint64{s.Look, s.WitnessLook}
+	seqs := []uint64{s.HealthSeq, s.WitnessSeq}
 	if s.continuesRack(s.facts, s.subjects) {
-		looks = looks[:1]
+		seqs = seqs[:1]
 	}
 
-	out := s.holdsSince(looks...)
+	out := s.holdsSince(seqs...)
 	if len(out) == 0 && !s.witnessesAnswered(s.facts) {
 		return []Reason{checkingReason}
 	}
@@ -95,15 +95,15 @@ func (s step) hasAskedWitnesses() bool {
 		return false
 	}
 
-	isLeftOut := func(m *member) bool { return m.Look != s.WitnessLook }
+	isLeftOut := func(m *member) bool { return m.HealthSeq != s.WitnessSeq }
 	return s.continuesRack(s.facts, s.subjects) || !slices.ContainsFunc(s.subjects, isLeftOut)
 }
 
 func (r *run) witnessesAnswered(f facts) bool {
 	return !slices.ContainsFunc(r.members, func(m *member) bool {
 		n := f.node(m.node)
-		canAnswer := m.Look == r.WitnessLook && n.Connected
-		return canAnswer && n.Migration.GetLinks().GetLook() < m.Look
+		canAnswer := m.HealthSeq == r.WitnessSeq && n.Connected
+		return canAnswer && n.Migration.GetLinks().GetLook() < m.HealthSeq
 	})
 }
 
@@ -120,7 +120,7 @@ func (s step) refreshForRestart(reasons []Reason) []Reason {
 	case !r.Watching:
 		r.Watching = true
 		r.requestHealth(f)
-	case !f.allAnswered(r.Look):
+	case !f.allAnswered(r.HealthSeq):
 		r.refreshHealth(f, reasons)
 	case slices.ContainsFunc(reasons, s.isOldOutage) && f.now.Sub(time.UnixMilli(r.Asked)) >= f.healthInterval():
 		r.requestHealth(f)
@@ -159,13 +159,13 @@ func (s step) isOldOutage(x Reason) bool {
 // askWitnesses asks the next and the last members to restart, their witnesses, the nodes that object, and those that do not watch.
 func (s step) askWitnesses() {
 	r, f, next := s.run, s.facts, s.subjects
-	r.WitnessLook, r.WitnessAsked = f.index, f.now.UnixMilli()
+	r.WitnessSeq, r.WitnessAsked = f.index, f.now.UnixMilli()
 	if r.continuesRack(f, next) {
 		next = next[:1]
 	}
 
 	subjects := map[string]bool{}
-	asked := f.health.Objectors(r.Look, maxObjectors, s.excused)
+	asked := f.health.Objectors(r.HealthSeq, maxObjectors, s.excused)
 	for i, m := range r.members {
 		if m.Recent || slices.Contains(next, m) {
 			subjects[m.node] = true
@@ -186,7 +186,7 @@ func (s step) askWitnesses() {
 
 	for _, node := range asked {
 		if m := r.member(node); m != nil {
-			m.Look = r.WitnessLook
+			m.HealthSeq = r.WitnessSeq
 		}
 	}
 }
@@ -222,16 +222,16 @@ func (r *run) isIdle(ctx context.Context, q state.Querier, now time.Time) (bool,
 		return false, nil
 	}
 
-	nodes, err := storeupdate.Standings(ctx, q, r.Spec.Cluster, now)
+	nodes, err := storeupdate.NodeStatuses(ctx, q, r.Spec.Cluster, now)
 	if err != nil {
 		return false, fmt.Errorf("read the nodes of %s: %w", r.Spec.Cluster, err)
 	}
 
-	return !slices.ContainsFunc(r.Awaited, func(node string) bool { return r.hasNews(storeupdate.StandingOf(nodes, node), now) }), nil
+	return !slices.ContainsFunc(r.Awaited, func(node string) bool { return r.hasNews(storeupdate.StatusOf(nodes, node), now) }), nil
 }
 
 // hasNews reports whether an awaited node needs a decision. n is nil if it is removed.
-func (r *run) hasNews(n *storeupdate.Standing, now time.Time) bool {
+func (r *run) hasNews(n *storeupdate.NodeStatus, now time.Time) bool {
 	if n == nil || !n.Connected {
 		return true
 	}

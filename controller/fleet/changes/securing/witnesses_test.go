@@ -32,29 +32,29 @@ func (r *ring) untilRestarts(count int) {
 }
 
 // askedSince returns the nodes that have answered a later request than look.
-func (r *ring) askedSince(look uint64) (names []string) {
+func (r *ring) askedSince(seq uint64) (names []string) {
 	for _, n := range r.nodes {
-		if n.look > look {
+		if n.look > seq {
 			names = append(names, n.name)
 		}
 	}
 	return names
 }
 
-func (r *ring) newestLook() (look uint64) {
+func (r *ring) newestSeq() (seq uint64) {
 	for _, n := range r.nodes {
-		look = max(look, n.look)
+		seq = max(seq, n.look)
 	}
-	return look
+	return seq
 }
 
 func TestARestartAsksAFewWitnessesAndTheAgentsThatCannotWatch(t *testing.T) {
 	t.Parallel()
 	r := restartingRing(t, func(r *ring) { r.nodes[8].cannotWatch = true })
-	look := r.newestLook()
+	seq := r.newestSeq()
 
 	r.untilRestarts(2)
-	asked := r.askedSince(look)
+	asked := r.askedSince(seq)
 	for _, want := range append([]string{"n9"}, r.restarts...) {
 		if !slices.Contains(asked, want) {
 			t.Errorf("got the witnesses %v, want %s among them", asked, want)

@@ -15,21 +15,21 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Node is a node with the names that it may have, and its agent's last report.
-type Node struct {
+// Host is a node with the names that it may have, and its agent's last report.
+type Host struct {
 	Name     string
 	Names    nodenames.Names
 	Instance *agentv1.InstanceFacts
 }
 
 // Reported returns nil if the agent has not read cassandra.yaml.
-func (n Node) Reported() *agentv1.HostNameFacts {
+func (n Host) Reported() *agentv1.HostNameFacts {
 	return n.Instance.GetMigration().GetDoors().GetHostNames()
 }
 
 // Missing is a host name that a node is known by, and that its certificates lack.
 type Missing struct {
-	Node Node
+	Node Host
 	Name string
 	// Dialled is true if Cassandra verifies the name on internode links. Otherwise the ring works without it.
 	Dialled bool
@@ -59,7 +59,7 @@ type use struct {
 }
 
 // Find returns the missing names, sorted by name. It is pure.
-func Find(nodes []Node) (out []Missing) {
+func Find(nodes []Host) (out []Missing) {
 	uses := findUses(nodes)
 	holders := map[string]string{}
 	for _, n := range nodes {
@@ -101,10 +101,10 @@ func Find(nodes []Node) (out []Missing) {
 	return out
 }
 
-func (n Node) isPod() bool { return n.Instance.GetMigration().GetDoors().GetFollowsManifest() }
+func (n Host) isPod() bool { return n.Instance.GetMigration().GetDoors().GetFollowsManifest() }
 
 // podsWithout returns the pods that lack the name of a Service of seeds. Only their rule can give it to them, and to later pods.
-func podsWithout(nodes []Node, service string) (out []Missing) {
+func podsWithout(nodes []Host, service string) (out []Missing) {
 	isUncertified := func(h *agentv1.HostName) bool { return h.Name == service && h.Uncertified }
 
 	for _, n := range nodes {
@@ -127,7 +127,7 @@ func podsWithout(nodes []Node, service string) (out []Missing) {
 }
 
 // findUses ignores an address that no node has, such as that of a former seed.
-func findUses(nodes []Node) map[string]use {
+func findUses(nodes []Host) map[string]use {
 	byAddress := map[string]int{}
 	for i, n := range nodes {
 		byAddress[cmp.Or(n.Instance.GetBroadcastAddress(), n.Instance.GetListenAddress())] = i
@@ -158,13 +158,13 @@ func findUses(nodes []Node) map[string]use {
 }
 
 // addresses returns those of the node's cassandra.yaml.
-func (n Node) addresses() []string {
+func (n Host) addresses() []string {
 	i := n.Instance
 	return []string{i.GetListenAddress(), i.GetBroadcastAddress(), i.GetRpcAddress(), i.GetBroadcastRpcAddress()}
 }
 
 // clientAddresses returns the one that drivers learn from the ring, and the one that they may have as a contact point.
-func (n Node) clientAddresses() []string {
+func (n Host) clientAddresses() []string {
 	return slices.Compact([]string{n.Instance.GetBroadcastRpcAddress(), n.Instance.GetRpcAddress()})
 }
 
@@ -193,7 +193,7 @@ func (m Missing) Remedy() string {
 }
 
 // Command returns the command that adds names to those of the node.
-func (n Node) Command(added nodenames.Names) string {
+func (n Host) Command(added nodenames.Names) string {
 	command := "csm node set-names " + resource.Short(n.Name)
 	if ips := slices.Concat(n.Names.IPs, added.IPs); len(ips) > 0 {
 		command += " --ip " + strings.Join(ips, ",")

@@ -15,10 +15,10 @@ import (
 )
 
 // twoNodes returns n1 at 10.0.0.1 and n2 at 10.0.0.2, which has the name db2. n1 dials a name that leads to addresses.
-func twoNodes(name string, addresses ...string) (nodes []hostnames.Node) {
+func twoNodes(name string, addresses ...string) (nodes []hostnames.Host) {
 	for i := 1; i <= 2; i++ {
 		address := fmt.Sprint("10.0.0.", i)
-		nodes = append(nodes, hostnames.Node{Name: fmt.Sprint("n", i), Names: nodenames.Names{IPs: []string{address}},
+		nodes = append(nodes, hostnames.Host{Name: fmt.Sprint("n", i), Names: nodenames.Names{IPs: []string{address}},
 			Instance: &agentv1.InstanceFacts{ListenAddress: address, BroadcastAddress: address, RpcAddress: fmt.Sprint("10.9.0.", i)}})
 	}
 

@@ -73,8 +73,8 @@ func (r ReverseNames) Add(ctx context.Context, node string) error {
 	}
 }
 
-func (r ReverseNames) read(ctx context.Context, node string) (n Node, hasOtherCA bool, err error) {
-	n = Node{Name: node, Instance: &agentv1.InstanceFacts{}}
+func (r ReverseNames) read(ctx context.Context, node string) (n Host, hasOtherCA bool, err error) {
+	n = Host{Name: node, Instance: &agentv1.InstanceFacts{}}
 	err = r.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		var names string
 		var instance []byte
@@ -100,7 +100,7 @@ func (r ReverseNames) read(ctx context.Context, node string) (n Node, hasOtherCA
 }
 
 // lookUp returns the reverse names that the node lacks, and that lead to no other host.
-func (r ReverseNames) lookUp(ctx context.Context, n Node) (names []string) {
+func (r ReverseNames) lookUp(ctx context.Context, n Host) (names []string) {
 	ctx, cancel := context.WithTimeout(ctx, reverseFor)
 	defer cancel()
 
@@ -132,7 +132,7 @@ func (r ReverseNames) lookUp(ctx context.Context, n Node) (names []string) {
 	return names
 }
 
-func (r ReverseNames) allows(ctx context.Context, n Node, name string) (bool, error) {
+func (r ReverseNames) allows(ctx context.Context, n Host, name string) (bool, error) {
 	taken, err := state.Read(ctx, r.Store, func(ctx context.Context, q state.Querier) (string, error) {
 		return nodenames.FirstTaken(ctx, q, resource.Segment(n.Name, "tenants"), []string{name})
 	})
@@ -149,7 +149,7 @@ func (r ReverseNames) allows(ctx context.Context, n Node, name string) (bool, er
 }
 
 // write does nothing if an operator has changed the node's names since the lookups.
-func (r ReverseNames) write(ctx context.Context, n Node, added []string) error {
+func (r ReverseNames) write(ctx context.Context, n Host, added []string) error {
 	unchanged := &clusterv1.Precondition{Resource: n.Name, Revision: r.Store.Applied()}
 	now, _, err := r.read(ctx, n.Name)
 	if err != nil || !slices.Equal(now.Names.All(), n.Names.All()) {

@@ -12,7 +12,7 @@ import (
 
 // WhyOtherAddress says why peers could see a node under an address that its certificate lacks, or returns "".
 // mayTranslate leaves address translation to handshakes that come first.
-func WhyOtherAddress(nodes []Node, mayTranslate bool) string {
+func WhyOtherAddress(nodes []Host, mayTranslate bool) string {
 	for _, n := range nodes {
 		id := resource.Last(n.Name)
 		switch {
@@ -33,7 +33,7 @@ func WhyOtherAddress(nodes []Node, mayTranslate bool) string {
 
 // WhyOtherName says why Cassandra could verify a host name that no certificate has, or returns "". isVouched stands in for
 // what CSM does not know.
-func WhyOtherName(nodes []Node, missing []Missing, isVouched bool) string {
+func WhyOtherName(nodes []Host, missing []Missing, isVouched bool) string {
 	for _, n := range nodes {
 		switch reported, id := n.Reported(), resource.Last(n.Name); {
 		case isVouched:
@@ -72,7 +72,7 @@ func ByNode(missing []Missing, matches func(Missing) bool) map[string][]string {
 }
 
 // LackingAddresses says which addresses the first certificate of a port would lack, and how to add them. The agent would refuse it.
-func (n Node) LackingAddresses() (addresses, command string) {
+func (n Host) LackingAddresses() (addresses, command string) {
 	var needed, missing []string
 	file := nodeconfig.FromProto(n.Instance.Migration.GetFile())
 	if file != nil && !file.Internode.AcceptsTLS() {

@@ -26,7 +26,7 @@ var (
 )
 
 // membershipProblems returns why the node takes no part at all. There is at most one reason.
-func (n Node) membershipProblems() []problem {
+func (n Facts) membershipProblems() []problem {
 	switch {
 	case n.Released != nil:
 		by := resource.ActorName(n.Released.Actor)
@@ -52,7 +52,7 @@ func (n Node) membershipProblems() []problem {
 
 // stopProblems returns the freeze, and the HOLD file or mode, with which an operator stopped the node. A freeze with an end
 // time is no problem.
-func (n Node) stopProblems() (out []problem) {
+func (n Facts) stopProblems() (out []problem) {
 	if z := n.Frozen; z != nil && z.Until.IsZero() {
 		out = append(out, onlyBlocking("frozen", n.describe("frozen (%s) by %s: %s", resource.Last(z.Scope), resource.ActorName(z.Actor), z.Reason).
 			Fix("run {}", UnfreezeCommand(z.Scope)).Via(health.Unfreeze.On(z.Scope))))

@@ -9,7 +9,7 @@ import (
 )
 
 func TestADeletedStoreIsACondition(t *testing.T) {
-	n := Node{Name: "tenants/default/clusters/prod/nodes/n1", State: "active",
+	n := Facts{Name: "tenants/default/clusters/prod/nodes/n1", State: "active",
 		Findings: []Finding{{Code: "store-deleted", Severity: health.Warning, Message: "another program keeps deleting store node"}}}
 
 	got := n.Conditions(time.Unix(2e9, 0))

@@ -42,7 +42,7 @@ func RenewCommand(node string, foreign bool) (line string, _ health.Action) {
 	return "csm node renew " + resource.Short(node) + " --wait", health.RenewNode
 }
 
-func (n Node) expiryConditions(now time.Time) (out []health.Condition) {
+func (n Facts) expiryConditions(now time.Time) (out []health.Condition) {
 	for _, s := range n.Stores {
 		if !s.ExpiresWithin(health.LeafWarning, now) {
 			continue
@@ -64,7 +64,7 @@ func (n Node) expiryConditions(now time.Time) (out []health.Condition) {
 }
 
 // escalateOverdue turns the warnings that stop renewal into errors once a renewal is overdue, because they end in an outage.
-func (n Node) escalateOverdue(all []health.Condition, now time.Time) {
+func (n Facts) escalateOverdue(all []health.Condition, now time.Time) {
 	overdue := slices.IndexFunc(n.Stores, func(s Store) bool { return !s.OverdueAt().IsZero() && !now.Before(s.OverdueAt()) })
 	if overdue < 0 {
 		return

@@ -20,7 +20,7 @@ type Turn struct {
 }
 
 // Explain says in one sentence what the node waits for, or that it is up to date. conditions is the result of Conditions.
-func (n Node) Explain(conditions []health.Condition, turn Turn, now time.Time) string {
+func (n Facts) Explain(conditions []health.Condition, turn Turn, now time.Time) string {
 	if n.Restarting {
 		return "Cassandra restarts as planned"
 	}
@@ -75,7 +75,7 @@ func firstMessage(conditions []health.Condition) string {
 	return conditions[0].Message
 }
 
-func (n Node) explainAgent() string {
+func (n Facts) explainAgent() string {
 	switch away := n.Claim == nil && !n.Agent.Connected; {
 	case n.Agent.Pushed && len(n.Stores) > 0:
 		return ""
@@ -92,7 +92,7 @@ func (n Node) explainAgent() string {
 	return ""
 }
 
-func (n Node) explainClaim() string {
+func (n Facts) explainClaim() string {
 	c := n.Claim
 	if c == nil {
 		return ""
@@ -105,7 +105,7 @@ func (n Node) explainClaim() string {
 	return text
 }
 
-func (n Node) explainRollback(stores []problem, stopped bool) string {
+func (n Facts) explainRollback(stores []problem, stopped bool) string {
 	for _, p := range stores {
 		if !p.Is(storeRolledBack) {
 			continue
@@ -119,7 +119,7 @@ func (n Node) explainRollback(stores []problem, stopped bool) string {
 }
 
 // explainTakeOver describes a store that trusts our anchors and waits for its turn in the take-over.
-func (n Node) explainTakeOver() string {
+func (n Facts) explainTakeOver() string {
 	if slices.ContainsFunc(n.Stores, func(s Store) bool { return s.Foreign && s.Installed >= s.Generation }) {
 		return trustsBoth
 	}
@@ -127,7 +127,7 @@ func (n Node) explainTakeOver() string {
 }
 
 // explainStalled describes a store that will not be renewed. Once it waits for an order, explainWait describes it.
-func (n Node) explainStalled() string {
+func (n Facts) explainStalled() string {
 	for _, s := range n.Stores {
 		if s.Stalled != "" && s.OrderedFrom == "" {
 			return "store " + s.ID + " is not renewed: " + s.Stalled
@@ -137,7 +137,7 @@ func (n Node) explainStalled() string {
 }
 
 // hasPendingMove reports whether a store has a pending move or is due for renewal.
-func (n Node) hasPendingMove(now time.Time) bool {
+func (n Facts) hasPendingMove(now time.Time) bool {
 	return slices.ContainsFunc(n.Stores, func(s Store) bool {
 		return s.Installed < s.Generation || !s.RenewAt.IsZero() && !now.Before(s.RenewAt)
 	})
@@ -146,7 +146,7 @@ func (n Node) hasPendingMove(now time.Time) bool {
 // AllWell explains a node that needs nothing. Scripts compare with it.
 const AllWell = "as it should be"
 
-func (n Node) explainIdle(conditions []health.Condition, now time.Time) string {
+func (n Facts) explainIdle(conditions []health.Condition, now time.Time) string {
 	switch proved := !slices.ContainsFunc(n.Stores, func(s Store) bool { return s.State != "proven" }); {
 	case n.hasPendingMove(now):
 		return ""
@@ -162,14 +162,14 @@ func (n Node) explainIdle(conditions []health.Condition, now time.Time) string {
 	return ""
 }
 
-func (n Node) explainStop() string {
+func (n Facts) explainStop() string {
 	if z := n.Frozen; z != nil && !z.Until.IsZero() {
 		return fmt.Sprintf("frozen (%s) until %s by %s: %s", resource.Last(z.Scope), duration.FormatTime(z.Until), resource.ActorName(z.Actor), z.Reason)
 	}
 	return firstSentence(n.stopProblems(), isObstacle)
 }
 
-func (n Node) explainPush() string {
+func (n Facts) explainPush() string {
 	if !n.Agent.Pushed || n.Agent.Connected {
 		return ""
 	}
@@ -177,7 +177,7 @@ func (n Node) explainPush() string {
 }
 
 // explainWait describes a node that nothing blocks.
-func (n Node) explainWait(conditions []health.Condition, turn Turn, now time.Time) string {
+func (n Facts) explainWait(conditions []health.Condition, turn Turn, now time.Time) string {
 	refused := slices.IndexFunc(n.Stores, func(s Store) bool { return s.Failure.Outcome == "refused" })
 	ordered := slices.IndexFunc(n.Stores, func(s Store) bool { return s.OrderedFrom != "" })
 	switch {

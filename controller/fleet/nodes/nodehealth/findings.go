@@ -131,7 +131,7 @@ func (f Finding) Shown(node string, conditions []health.Condition) Finding {
 	return f
 }
 
-func (n Node) isCondition(f Finding) bool {
+func (n Facts) isCondition(f Finding) bool {
 	if f.Code == addressChanges.Type || f.Code == storeDeleted.Type { // agents report these as warnings
 		return true
 	}
@@ -139,7 +139,7 @@ func (n Node) isCondition(f Finding) bool {
 }
 
 // blockerOf returns the first finding because of which the agent does not write a store.
-func (n Node) blockerOf(s Store) (Finding, bool) {
+func (n Facts) blockerOf(s Store) (Finding, bool) {
 	for _, f := range n.Findings {
 		if f.Blocks && (f.Store == "" || f.Store == s.ID) {
 			return f, true
@@ -149,7 +149,7 @@ func (n Node) blockerOf(s Store) (Finding, bool) {
 }
 
 // commandFor returns the command that cures a finding, or nil. An agent reports its remedy only as text.
-func (n Node) commandFor(f Finding) *health.RemedyCommand {
+func (n Facts) commandFor(f Finding) *health.RemedyCommand {
 	switch f.Code {
 	case "cql-plaintext", "internode-partly", "internode-plaintext", "optional":
 		return health.SecureCluster.Command(n.Name, "csm cluster secure")
@@ -169,7 +169,7 @@ func (n Node) commandFor(f Finding) *health.RemedyCommand {
 }
 
 // findingConditions reports the errors that the agent found in cassandra.yaml, agent.yaml, the stores or the disk.
-func (n Node) findingConditions() (out []health.Condition) {
+func (n Facts) findingConditions() (out []health.Condition) {
 	for _, f := range n.Findings {
 		if !n.isCondition(f) {
 			continue

@@ -43,7 +43,7 @@ var RemovalProposed = health.Define(health.Kind{Type: "removal-proposed", Scope:
 	Doc: "The other members no longer list the node in the ring."})
 
 // Liveness says whether Cassandra runs on the node.
-func (n Node) Liveness() string {
+func (n Facts) Liveness() string {
 	switch {
 	case n.State != active || n.Released != nil || n.Agent.Pushed && !n.Agent.Connected:
 		return Unknown
@@ -59,7 +59,7 @@ func (n Node) Liveness() string {
 	return Running
 }
 
-func (n Node) livenessProblems(now time.Time) []problem {
+func (n Facts) livenessProblems(now time.Time) []problem {
 	switch n.Liveness() {
 	case Unreachable:
 		since := cmp.Or(n.Agent.Transition, n.Agent.Joined)

@@ -16,8 +16,8 @@ import (
 // The values of Node.State, as in the REST API. csm links this package, so it cannot import them from the state machine.
 const pending, active, suspended, revoked = "pending", "active", "suspended", "revoked"
 
-// Node holds all that a judgement reads.
-type Node struct {
+// Facts holds all that a judgement reads.
+type Facts struct {
 	// Name is the full name. State is that of the agent's identity.
 	Name, State, StateReason string
 	Agent                    Agent
@@ -97,9 +97,9 @@ type Claim struct {
 	Opened, Expires, ReloadBy time.Time
 }
 
-func (n Node) shortName() string { return resource.Short(n.Name) }
-func (n Node) clusterID() string { return resource.Segment(n.Name, "clusters") }
-func (n Node) isManaged() bool   { return n.Agent.Mode == "manage" }
+func (n Facts) shortName() string { return resource.Short(n.Name) }
+func (n Facts) clusterID() string { return resource.Segment(n.Name, "clusters") }
+func (n Facts) isManaged() bool   { return n.Agent.Mode == "manage" }
 
 // A problem is a condition, an obstacle, or both.
 type problem struct {
@@ -120,7 +120,7 @@ func onlyBlocking(code string, c health.Condition) problem {
 }
 
 // describe words an obstacle that has no kind.
-func (n Node) describe(format string, args ...any) health.Condition {
+func (n Facts) describe(format string, args ...any) health.Condition {
 	return health.Condition{Resource: n.Name, Message: fmt.Sprintf(format, args...)}
 }
 
@@ -128,7 +128,7 @@ func (p problem) sentence() string { return p.Message + "; " + p.Remedy }
 
 // Conditions lists the node's problems: each root cause, followed by its consequences. A node that was removed or released on
 // purpose has only the recorded ones.
-func (n Node) Conditions(now time.Time) []health.Condition {
+func (n Facts) Conditions(now time.Time) []health.Condition {
 	all := slices.Clone(n.Recorded)
 	if n.State == revoked || n.Released != nil {
 		return health.Fold(all)
@@ -165,7 +165,7 @@ type Obstacle struct {
 }
 
 // Obstacles lists the node's obstacles in the order in which an operator should remove them.
-func (n Node) Obstacles() (out []Obstacle) {
+func (n Facts) Obstacles() (out []Obstacle) {
 	all := n.membershipProblems()
 	if len(all) == 0 {
 		stops := n.stopProblems()

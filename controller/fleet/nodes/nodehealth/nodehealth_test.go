@@ -12,8 +12,8 @@ import (
 var judged = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 
 // wellNode returns a node without problems.
-func wellNode() Node {
-	return Node{Name: "tenants/default/clusters/prod/nodes/n1", State: active, Running: true, PortsKnown: true,
+func wellNode() Facts {
+	return Facts{Name: "tenants/default/clusters/prod/nodes/n1", State: active, Running: true, PortsKnown: true,
 		Agent: Agent{Mode: "manage", Connected: true, Transition: judged.Add(-time.Hour)},
 		Stores: []Store{{ID: "node", State: "proven", Installed: 7, Issued: true, Proved: true, Readable: true,
 			Leaf: health.Leaf{NotAfter: judged.AddDate(0, 0, 60)}}}}
@@ -21,48 +21,48 @@ func wellNode() Node {
 
 func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 	t.Parallel()
-	away := func(d time.Duration) func(*Node) {
-		return func(n *Node) { n.Agent.Connected, n.Agent.Transition = false, judged.Add(-d) }
+	away := func(d time.Duration) func(*Facts) {
+		return func(n *Facts) { n.Agent.Connected, n.Agent.Transition = false, judged.Add(-d) }
 	}
-	ends := func(d time.Duration) func(*Node) { return func(n *Node) { n.Stores[0].NotAfter = judged.Add(d) } }
-	store := func(state string) func(*Node) { return func(n *Node) { n.Stores[0].State = state } }
+	ends := func(d time.Duration) func(*Facts) { return func(n *Facts) { n.Stores[0].NotAfter = judged.Add(d) } }
+	store := func(state string) func(*Facts) { return func(n *Facts) { n.Stores[0].State = state } }
 	for name, c := range map[string]struct {
-		change func(*Node)
+		change func(*Facts)
 		want   string
 	}{
-		"well":                        {func(*Node) {}, ""},
+		"well":                        {func(*Facts) {}, ""},
 		"agent restarts":              {away(10 * time.Second), ""},
 		"agent away":                  {away(time.Minute), "warning agent-away"},
-		"agent never came":            {func(n *Node) { n.Agent = Agent{Joined: judged.Add(-time.Hour)} }, "warning agent-away"},
-		"agent moves a store":         {func(n *Node) { away(time.Minute)(n); n.Claim = &Claim{} }, ""},
-		"suspended":                   {func(n *Node) { n.State = suspended }, "error agent-suspended"},
-		"removed":                     {func(n *Node) { n.State = revoked; away(time.Hour)(n); store("failed")(n) }, ""},
-		"never joined":                {func(n *Node) { *n = Node{Name: n.Name, State: pending} }, ""},
-		"held":                        {func(n *Node) { n.Agent.Hold = "switch swap" }, "warning held"},
-		"managed before":              {func(n *Node) { n.Agent.Mode = "observe" }, "warning not-managed"},
-		"observed from the first day": {func(n *Node) { n.Agent.Mode, n.Stores[0].Installed = "observe", 0 }, ""},
+		"agent never came":            {func(n *Facts) { n.Agent = Agent{Joined: judged.Add(-time.Hour)} }, "warning agent-away"},
+		"agent moves a store":         {func(n *Facts) { away(time.Minute)(n); n.Claim = &Claim{} }, ""},
+		"suspended":                   {func(n *Facts) { n.State = suspended }, "error agent-suspended"},
+		"removed":                     {func(n *Facts) { n.State = revoked; away(time.Hour)(n); store("failed")(n) }, ""},
+		"never joined":                {func(n *Facts) { *n = Facts{Name: n.Name, State: pending} }, ""},
+		"held":                        {func(n *Facts) { n.Agent.Hold = "switch swap" }, "warning held"},
+		"managed before":              {func(n *Facts) { n.Agent.Mode = "observe" }, "warning not-managed"},
+		"observed from the first day": {func(n *Facts) { n.Agent.Mode, n.Stores[0].Installed = "observe", 0 }, ""},
 		"failed":                      {store("failed"), "error store-failed"},
 		"contested":                   {store("contested"), "error store-contested"},
 		"rolled back":                 {store("rolled-back"), "warning store-rolled-back"},
-		"revoked leaf":                {func(n *Node) { n.Stores[0].Revoked = true }, "error leaf-revoked"},
+		"revoked leaf":                {func(n *Facts) { n.Stores[0].Revoked = true }, "error leaf-revoked"},
 		"late":                        {ends(20 * 24 * time.Hour), "warning leaf-expires"},
 		"urgent":                      {ends(time.Hour), "error leaf-expires"},
 		"expired":                     {ends(-time.Hour), "error leaf-expires"},
-		"short-lived":                 {func(n *Node) { ends(time.Hour)(n); n.Stores[0].RenewAt = judged }, ""},
-		"short-lived and overdue": {func(n *Node) { ends(time.Hour)(n); n.Stores[0].RenewAt = judged.Add(-time.Hour) },
+		"short-lived":                 {func(n *Facts) { ends(time.Hour)(n); n.Stores[0].RenewAt = judged }, ""},
+		"short-lived and overdue": {func(n *Facts) { ends(time.Hour)(n); n.Stores[0].RenewAt = judged.Add(-time.Hour) },
 			"error leaf-expires"},
-		"agent away and renewal overdue": {func(n *Node) { away(time.Hour)(n); n.Stores[0].RenewAt = judged.AddDate(0, 0, -12) },
+		"agent away and renewal overdue": {func(n *Facts) { away(time.Hour)(n); n.Stores[0].RenewAt = judged.AddDate(0, 0, -12) },
 			"error agent-away"},
-		"finding": {func(n *Node) {
+		"finding": {func(n *Facts) {
 			n.Findings = []Finding{{Code: "wrong-password", Severity: "error", Remedy: "correct it"}}
 		}, "warning wrong-password"},
-		"another folder": {func(n *Node) {
+		"another folder": {func(n *Facts) {
 			n.Findings = []Finding{{Code: "cassandra-moved", Severity: "error", Remedy: "follow it"}}
 		}, "error cassandra-moved"},
-		"refused for its address": {func(n *Node) {
+		"refused for its address": {func(n *Facts) {
 			n.Findings = []Finding{{Code: "address-refused", Severity: "error", Remedy: "keep the names"}}
 		}, "error address-refused"},
-		"remark": {func(n *Node) { n.Findings = []Finding{{Code: "default-place", Severity: "info"}} }, ""},
+		"remark": {func(n *Facts) { n.Findings = []Finding{{Code: "default-place", Severity: "info"}} }, ""},
 	} {
 		n := wellNode()
 		c.change(&n)
@@ -91,17 +91,17 @@ func TestOnlyARunningNodeIsAsItShouldBe(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		liveness, why string
-		change        func(*Node)
+		change        func(*Facts)
 	}{
-		{Running, "as it should be", func(*Node) {}},
-		{Stopped, "Cassandra is stopped", func(n *Node) { n.Running = false }},
-		{Stopped, "Cassandra is stopped; held by", func(n *Node) { n.Running, n.Agent.Hold = false, "new disk" }},
-		{Stopped, "installed; proved when", func(n *Node) { n.Running, n.Stores = false, []Store{{State: "installed-unproven"}} }},
-		{Starting, "Cassandra is starting", func(n *Node) { n.Findings = []Finding{{Code: "cassandra-starting", Severity: "info"}} }},
-		{Unreachable, "the agent has been disconnected", func(n *Node) { n.Agent.Connected = false }},
-		{Unknown, "as it should be at the last push", func(n *Node) { n.Agent.Connected, n.Agent.Pushed = false, true }},
-		{Unknown, "the agent is suspended", func(n *Node) { n.State = suspended }},
-		{Unknown, "the agent has found no keystore", func(n *Node) { n.Running, n.PortsKnown, n.Stores = false, false, nil }},
+		{Running, "as it should be", func(*Facts) {}},
+		{Stopped, "Cassandra is stopped", func(n *Facts) { n.Running = false }},
+		{Stopped, "Cassandra is stopped; held by", func(n *Facts) { n.Running, n.Agent.Hold = false, "new disk" }},
+		{Stopped, "installed; proved when", func(n *Facts) { n.Running, n.Stores = false, []Store{{State: "installed-unproven"}} }},
+		{Starting, "Cassandra is starting", func(n *Facts) { n.Findings = []Finding{{Code: "cassandra-starting", Severity: "info"}} }},
+		{Unreachable, "the agent has been disconnected", func(n *Facts) { n.Agent.Connected = false }},
+		{Unknown, "as it should be at the last push", func(n *Facts) { n.Agent.Connected, n.Agent.Pushed = false, true }},
+		{Unknown, "the agent is suspended", func(n *Facts) { n.State = suspended }},
+		{Unknown, "the agent has found no keystore", func(n *Facts) { n.Running, n.PortsKnown, n.Stores = false, false, nil }},
 	} {
 		n := wellNode()
 		c.change(&n)
@@ -117,13 +117,13 @@ func TestOnlyARunningNodeIsAsItShouldBe(t *testing.T) {
 
 func TestAnExpiryFollowsItsCauseAndHasItsRemedy(t *testing.T) {
 	t.Parallel()
-	for cause, change := range map[string]func(*Node){
-		"held":          func(n *Node) { n.Agent.Hold = "new disk" },
-		"agent-away":    func(n *Node) { n.Agent.Connected = false },
-		"not-managed":   func(n *Node) { n.Agent.Mode = "stage" },
-		"not-onboarded": func(n *Node) { n.Stores[0].Foreign, n.Stores[0].Issued = true, false },
-		"gave-up":       func(n *Node) { n.Stores[0].State, n.Stores[0].Failure.GaveUp = "rolled-back", true },
-		"outside-roots": func(n *Node) { n.Findings = []Finding{{Code: "outside-roots", Blocks: true, Remedy: "add it"}} },
+	for cause, change := range map[string]func(*Facts){
+		"held":          func(n *Facts) { n.Agent.Hold = "new disk" },
+		"agent-away":    func(n *Facts) { n.Agent.Connected = false },
+		"not-managed":   func(n *Facts) { n.Agent.Mode = "stage" },
+		"not-onboarded": func(n *Facts) { n.Stores[0].Foreign, n.Stores[0].Issued = true, false },
+		"gave-up":       func(n *Facts) { n.Stores[0].State, n.Stores[0].Failure.GaveUp = "rolled-back", true },
+		"outside-roots": func(n *Facts) { n.Findings = []Finding{{Code: "outside-roots", Blocks: true, Remedy: "add it"}} },
 	} {
 		n := wellNode()
 		n.Stores[0].NotAfter = judged.Add(time.Hour)

@@ -9,7 +9,7 @@ import (
 //
 // It serves csm, which sees only a part of the node's facts. reported is the first obstacle that the controller has found
 // in all of them. It is zero if there is none, or if the controller's release reports none.
-func (n Node) WhyNoRenewal(reported Obstacle) string {
+func (n Facts) WhyNoRenewal(reported Obstacle) string {
 	if reported.Code != "" && !reported.endsWithRenewal() {
 		return reported.Message + "; " + reported.Remedy
 	}
@@ -18,7 +18,7 @@ func (n Node) WhyNoRenewal(reported Obstacle) string {
 }
 
 // LastInstallFailed reports whether the node's last attempt at a new certificate failed. reported is as for WhyNoRenewal.
-func (n Node) LastInstallFailed(reported Obstacle) bool {
+func (n Facts) LastInstallFailed(reported Obstacle) bool {
 	return reported.endsWithRenewal() || slices.ContainsFunc(n.Stores, func(s Store) bool {
 		_, rolledBack := s.rolledBack()
 		return rolledBack || s.State == "failed"

@@ -63,7 +63,7 @@ var permanentRefusals = []string{"key-not-allowed", "key-unsupported", "name-not
 var routineRefusals = []string{"nothing-to-do", "no-target", "old-generation", "node-not-normal", "held", "frozen", "interrupted",
 	"reload-budget", "store-contested", "store-changed"}
 
-func (n Node) storeProblems() (out []problem) {
+func (n Facts) storeProblems() (out []problem) {
 	for _, s := range n.Stores {
 		found := n.fileProblems(s)
 		for _, c := range slices.Concat(n.foreignConditions(s), n.moveConditions(s)) {
@@ -92,7 +92,7 @@ func (f Failure) isRetried() bool {
 	return f.Outcome == "refused" && !slices.Contains(routineRefusals, f.Reason) && !slices.Contains(permanentRefusals, f.Reason)
 }
 
-func (n Node) fileProblems(s Store) (out []problem) {
+func (n Facts) fileProblems(s Store) (out []problem) {
 	f, blocked := n.blockerOf(s)
 	if blocked { // the finding is the condition
 		out = append(out, onlyBlocking("store-blocked", n.describe("the agent does not write store %s: %s", s.ID, f.Message).
@@ -130,7 +130,7 @@ func (s Store) rolledBack() (detail string, is bool) {
 	return s.Detail, s.State == "rolled-back"
 }
 
-func (n Node) foreignConditions(s Store) []health.Condition {
+func (n Facts) foreignConditions(s Store) []health.Condition {
 	const foreign = "the files were not written by CSM"
 
 	var c health.Condition
@@ -155,7 +155,7 @@ func (n Node) foreignConditions(s Store) []health.Condition {
 	return []health.Condition{c}
 }
 
-func (n Node) moveConditions(s Store) (out []health.Condition) {
+func (n Facts) moveConditions(s Store) (out []health.Condition) {
 	const again = "correct the cause, then run {}"
 	switch f := s.Failure; {
 	case f.GaveUp:

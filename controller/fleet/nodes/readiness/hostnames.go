@@ -16,9 +16,9 @@ func (s Sources) addHostNames(ctx context.Context, nodes []readiness.Node, repor
 	verifies := slices.ContainsFunc(nodes, func(n readiness.Node) bool { return n.Instance.GetInternode().GetEndpointVerification() })
 	usesTLS := slices.ContainsFunc(nodes, func(n readiness.Node) bool { return n.Instance.GetInternode().GetEnabled() })
 
-	hosts, reports := make([]hostnames.Node, len(nodes)), map[string]*readiness.NodeReport{}
+	hosts, reports := make([]hostnames.Host, len(nodes)), map[string]*readiness.NodeReport{}
 	for i, n := range nodes {
-		hosts[i] = hostnames.Node{Name: n.Name, Names: nodenames.Names(*n.Names), Instance: n.Instance}
+		hosts[i] = hostnames.Host{Name: n.Name, Names: nodenames.Names(*n.Names), Instance: n.Instance}
 		reports[n.Name] = &report.Nodes[i]
 
 		if verifies && n.Instance.GetMigration() != nil && hosts[i].Reported() == nil {

@@ -26,7 +26,7 @@ import (
 
 // Facts is the part of package registry that the report needs.
 type Facts interface {
-	Facts(ctx context.Context, cluster string) ([]registry.NodeFacts, error)
+	Facts(ctx context.Context, cluster string) ([]registry.Reported, error)
 }
 
 // Inventory is the part of package ledger that the report needs.

@@ -22,9 +22,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-type facts []registry.NodeFacts
+type facts []registry.Reported
 
-func (f facts) Facts(context.Context, string) ([]registry.NodeFacts, error) {
+func (f facts) Facts(context.Context, string) ([]registry.Reported, error) {
 	if f == nil {
 		return nil, fault.New(fault.NotFound, "no-cluster", "none")
 	}
@@ -67,7 +67,7 @@ func TestAllPagesOfTheInventoryAreJudgedWithTheirNode(t *testing.T) {
 	inv := &inventory{}
 	for _, n := range []string{"a", "b", "c"} {
 		name := "tenants/t/clusters/c/nodes/" + n
-		f = append(f, registry.NodeFacts{Name: name, State: fleetdb.Active, Connected: true, Instance: &agentv1.InstanceFacts{},
+		f = append(f, registry.Reported{Name: name, State: fleetdb.Active, Connected: true, Instance: &agentv1.InstanceFacts{},
 			Stores: []*agentv1.StoreFacts{{Store: "node", KeystorePath: "/k", LeafSha256: sum[:], Anchors: [][]byte{sum[:]}}}})
 		inv.all = append(inv.all, ledger.Found{Node: name, Path: "/k", SHA256: hex.EncodeToString(sum[:]), DER: der, HasPrivateKey: true})
 	}

@@ -34,7 +34,7 @@ func large(n int) (views []View, known []enrolledNode, all map[string]healthRepo
 				&agentv1.RangeProbe{HostId: []byte(fmt.Sprintf("%016d", (i+k+1)%n)),
 					Answers: []*agentv1.ProbeAnswer{{Consistency: "QUORUM", Ok: true}}})
 		}
-		all[name] = healthReport{node: name, look: 7, seen: time.Unix(int64(i), 0), counts: true, facts: f}
+		all[name] = healthReport{node: name, seq: 7, seen: time.Unix(int64(i), 0), counts: true, facts: f}
 	}
 	return views, known, all
 }

@@ -149,12 +149,12 @@ func (r *storedRing) see(nodes string, v *agentv1.RingView) {
 	}
 }
 
-func (r *storedRing) requestHealth() (look uint64) {
+func (r *storedRing) requestHealth() (seq uint64) {
 	r.must(r.try(func(a *state.Apply) (err error) {
-		look, err = RequestHealth(a, testCluster)
+		seq, err = RequestHealth(a, testCluster)
 		return err
 	}))
-	return look
+	return seq
 }
 
 // read calls one of the package's readers for the cluster.

@@ -14,8 +14,8 @@ import (
 // RingHealth is the health of a ring as its members report it.
 type RingHealth struct {
 	Cluster string `json:"cluster"`
-	// Look is the number of the newest health request, or 0 if there was none.
-	Look uint64 `json:"look"`
+	// HealthSeq is the number of the newest health request, or 0 if there was none.
+	HealthSeq uint64 `json:"look"`
 	// Asked is the time of that request.
 	Asked time.Time `json:"askTime,omitzero"`
 	// Members lists every enrolled node and every member of any view, sorted by node and host ID.
@@ -35,11 +35,11 @@ type MemberHealth struct {
 	// problem with this member or probed one of its ranges, and only the most recent few of the rest.
 	Witnesses []Witness `json:"witnesses"`
 	// Works lists the operations running on the member, as its agent reports them. Unseen explains why they are
-	// unknown. Look and Seen belong to that report.
-	Works  []Work    `json:"works,omitempty"`
-	Unseen string    `json:"unseen,omitempty"`
-	Look   uint64    `json:"look"`
-	Seen   time.Time `json:"seenTime,omitzero"`
+	// unknown. HealthSeq and Seen belong to that report.
+	Works     []Work    `json:"works,omitempty"`
+	Unseen    string    `json:"unseen,omitempty"`
+	HealthSeq uint64    `json:"look"`
+	Seen      time.Time `json:"seenTime,omitzero"`
 	// Outside is true if the node is enrolled but not a member: it left the ring or never owned a token. Gates do not
 	// wait for it.
 	Outside bool `json:"-"`
@@ -64,9 +64,9 @@ type Witness struct {
 	Lacks bool   `json:"lacks,omitempty"`
 	Up    bool   `json:"up"`
 	State string `json:"state,omitempty" enum:"normal,joining,leaving,moving,unknown"`
-	// Look and Seen belong to the witness's newest health report. They are zero if it never sent one.
-	Look uint64    `json:"look"`
-	Seen time.Time `json:"seenTime,omitzero"`
+	// HealthSeq and Seen belong to the witness's newest health report. They are zero if it never sent one.
+	HealthSeq uint64    `json:"look"`
+	Seen      time.Time `json:"seenTime,omitzero"`
 	// Probe is the witness's read of one of this member's ranges, or nil. Unprobed explains why the witness could not
 	// read any range.
 	Probe    *RangeProbe `json:"probe,omitempty"`
@@ -93,7 +93,7 @@ func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, e
 	h := RingHealth{Cluster: cluster}
 	var asked int64
 	if _, err := state.Found(q.QueryRowContext(ctx, `SELECT look, asked_ms FROM ring_looks WHERE cluster = ?`, cluster).
-		Scan(&h.Look, &asked)); err != nil {
+		Scan(&h.HealthSeq, &asked)); err != nil {
 		return h, err
 	}
 	h.Asked = state.Time(asked)
@@ -134,7 +134,7 @@ func membersHealth(ctx context.Context, q state.Querier, cluster string, all map
 		m.Witnesses = tell.witnessesOf(*m)
 		m.Outside = left.isOutside(*m)
 		if own := all[m.Node]; own.counts {
-			m.Works, m.Unseen, m.Look, m.Seen = worksOf(own.facts), own.facts.WorksUnseen, own.look, own.seen
+			m.Works, m.Unseen, m.HealthSeq, m.Seen = worksOf(own.facts), own.facts.WorksUnseen, own.seq, own.seen
 			m.hints = own.facts.Hints
 		} else if m.Node != "" {
 			m.Unseen = "its agent has not told, or is not connected"
@@ -236,7 +236,7 @@ func indexWitnesses(views []View, all map[string]healthReport) witnessIndex {
 // compareReports sorts nodes by their reports, most recent first.
 func (t witnessIndex) compareReports(a, b string) int {
 	x, y := t.reportOf(a), t.reportOf(b)
-	return cmp.Or(cmp.Compare(y.look, x.look), y.seen.Compare(x.seen))
+	return cmp.Or(cmp.Compare(y.seq, x.seq), y.seen.Compare(x.seen))
 }
 
 // mergeViews lets the members on which all views agree share their witnesses.
@@ -301,7 +301,7 @@ func (t witnessIndex) newWitness(node string, x Peer, sees bool) Witness {
 		w.Up, w.State = x.Up, ringStateName(x.state)
 	}
 	if told := t.reportOf(node); told.counts {
-		w.Look, w.Seen, w.Unprobed = told.look, told.seen, told.facts.Unprobed
+		w.HealthSeq, w.Seen, w.Unprobed = told.seq, told.seen, told.facts.Unprobed
 		if p := t.probed[x.HostID][node]; p != nil {
 			w.Probe = ProbeOf(p)
 		}

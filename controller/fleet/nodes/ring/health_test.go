@@ -50,8 +50,8 @@ func TestEachWitnessWithANewOrBadReportIsListed(t *testing.T) {
 		{"a few for a healthy member", whole, nil, "bcdef"},
 		{"all that see it down", viewsOf(ring, changed(listing(ring), func(m []*agentv1.RingMember) { m[0].Up = false })), nil, ring[1:]},
 		{"all that see it leave", viewsOf(ring, changed(listing(ring), func(m []*agentv1.RingMember) { m[0].State++ })), nil, ring[1:]},
-		{"the newest report", whole, map[string]healthReport{nameOf('j'): {counts: true, look: 9}}, "bcdej"},
-		{"not that of an absent agent", whole, map[string]healthReport{nameOf('j'): {look: 9}}, "bcdef"},
+		{"the newest report", whole, map[string]healthReport{nameOf('j'): {counts: true, seq: 9}}, "bcdej"},
+		{"not that of an absent agent", whole, map[string]healthReport{nameOf('j'): {seq: 9}}, "bcdef"},
 		{"each that has read its range", whole, map[string]healthReport{nameOf('j'): probe, nameOf('b'): probe}, "bcdefj"},
 		{"not one that is outside the ring", outside, map[string]healthReport{nameOf('j'): probe}, "bcdef"},
 		{"each only once", append(viewsOf("ab", listing(ring)), viewsOf("c", listing("abc"))...), map[string]healthReport{nameOf('c'): probe}, "bc"},
@@ -128,12 +128,12 @@ func TestAMemberThatOnlySeesItselfIsUnconfirmed(t *testing.T) {
 }
 
 func TestHintsCountOnlyFromNewAnswers(t *testing.T) {
-	keeping := func(look uint64, hosts string) RingHealth {
+	keeping := func(seq uint64, hosts string) RingHealth {
 		hints := &agentv1.Hints{}
 		for _, n := range []byte(hosts) {
 			hints.HostIds = append(hints.HostIds, rawID(n))
 		}
-		return RingHealth{Members: []MemberHealth{{Node: "a", Look: look, hints: hints}, {Node: "b", HostID: idOf('b')}, {Node: "c", HostID: idOf('c')}}}
+		return RingHealth{Members: []MemberHealth{{Node: "a", HealthSeq: seq, hints: hints}, {Node: "b", HostID: idOf('b')}, {Node: "c", HostID: idOf('c')}}}
 	}
 	hintForB := func(h RingHealth) string {
 		keeper, node := h.HintFor(func(node string) bool { return node == "b" }, 5)
@@ -185,7 +185,7 @@ func TestARestartEndsEachRepairThatMayInvolveItsNode(t *testing.T) {
 		{name: "an old answer", peer: []Work{repair}, node: "a", look: 4},
 		{name: "a removed node", peer: []Work{repair}, node: "z", look: 5},
 	} {
-		h := RingHealth{Members: []MemberHealth{{Node: "a", Address: c.where, Works: c.own, Look: c.look}, {Node: "b", Works: c.peer, Look: c.look}}}
+		h := RingHealth{Members: []MemberHealth{{Node: "a", Address: c.where, Works: c.own, HealthSeq: c.look}, {Node: "b", Works: c.peer, HealthSeq: c.look}}}
 		expect(t, c.name, h.RepairWith(c.node, 5) != "", c.want)
 	}
 }

@@ -12,7 +12,7 @@ func (h RingHealth) HintFor(isWanted func(node string) bool, since uint64) (keep
 
 	for _, m := range h.Members {
 		for _, id := range m.hints.GetHostIds() {
-			if node := nodes[hostIDText(id)]; node != "" && m.Look >= since {
+			if node := nodes[hostIDText(id)]; node != "" && m.HealthSeq >= since {
 				return m.Node, node
 			}
 		}
@@ -26,7 +26,7 @@ const maxHintedHosts = 16
 // HintsCut names a member that keeps hints for more nodes than its answer since a request can list, or returns "".
 func (h RingHealth) HintsCut(since uint64) (keeper string) {
 	for _, m := range h.Members {
-		if len(m.hints.GetHostIds()) >= maxHintedHosts && m.Look >= since {
+		if len(m.hints.GetHostIds()) >= maxHintedHosts && m.HealthSeq >= since {
 			return m.Node
 		}
 	}

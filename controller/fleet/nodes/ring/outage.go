@@ -17,7 +17,7 @@ import (
 const maxNamed = 5
 
 // DataOutages says which queries can fail while one of these nodes restarts, and what CSM could not read. It leaves out logins.
-func (p Picture) DataOutages(nodes []string) (texts []string) {
+func (p Topology) DataOutages(nodes []string) (texts []string) {
 	var names, unknown []string
 	losses, isJudged := map[string][]topology.Loss{}, map[topology.Place]bool{}
 
@@ -82,7 +82,7 @@ func RoleReadLevel(configured, version string) string {
 }
 
 // LoginOutage says why logins can fail while a node restarts, or returns "". level is the one at which Cassandra reads roles.
-func (p Picture) LoginOutage(node, level string) string {
+func (p Topology) LoginOutage(node, level string) string {
 	const outage = "logins and permission checks can fail while a node restarts, also for open sessions, because "
 	if level == "ALL" {
 		return outage + "Cassandra reads roles at ALL"
@@ -102,7 +102,7 @@ func (p Picture) LoginOutage(node, level string) string {
 }
 
 // NoOutage words a rolling restart that loses nothing.
-func (p Picture) NoOutage() string {
+func (p Topology) NoOutage() string {
 	var names, short []string
 	for _, k := range p.WithoutLogins().Keyspaces {
 		if p.ReachesQuorum(k) {

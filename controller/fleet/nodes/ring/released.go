@@ -65,12 +65,12 @@ func (s summary) withoutAuth() *summary {
 }
 
 // owners leaves out the nodes without tokens.
-func (p Picture) owners(nodes []Node) []Node {
-	return slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return p.IsCoordinator(n.Name) })
+func (p Topology) owners(nodes []Placement) []Placement {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n Placement) bool { return p.IsCoordinator(n.Name) })
 }
 
 // countRacks returns the smallest number of racks in any data centre. odd names a node whose rack is unknown, if there is one.
-func countRacks(nodes []Node) (fewest int, datacenter, odd string) {
+func countRacks(nodes []Placement) (fewest int, datacenter, odd string) {
 	all := map[string]map[string]bool{}
 	for _, n := range nodes {
 		if !n.IsKnown() {
@@ -90,7 +90,7 @@ func countRacks(nodes []Node) (fewest int, datacenter, odd string) {
 	return fewest, datacenter, ""
 }
 
-func (s summary) whyOneByOne(nodes []Node) string {
+func (s summary) whyOneByOne(nodes []Placement) string {
 	fewest, datacenter, odd := countRacks(nodes)
 	switch need := max(fewestRacks, s.replicas); {
 	case odd != "":
@@ -112,7 +112,7 @@ func (s summary) hasWeakAuth() bool {
 	return s.isAuthScattered || s.isAuthSingle
 }
 
-func (s summary) blockers(r Restart, missing []Node) map[string]bool {
+func (s summary) blockers(r Restart, missing []Placement) map[string]bool {
 	racks := map[string]map[string]int{}
 	for _, n := range missing {
 		if racks[n.Datacenter] == nil {
@@ -129,7 +129,7 @@ func (s summary) blockers(r Restart, missing []Node) map[string]bool {
 }
 
 // spares judges a restart beside one missing node. racks counts the missing nodes of that node's data centre.
-func (s summary) spares(r Restart, missing Node, racks map[string]int) bool {
+func (s summary) spares(r Restart, missing Placement, racks map[string]int) bool {
 	at := r.Nodes[0]
 	if at.Datacenter == "" || missing.Datacenter == "" {
 		return false

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 )
 
-// summarised returns a picture of racks, as in placed, whose keyspaces only stored summaries describe.
-func summarised(racks string, all ...*agentv1.HealthFacts) Picture {
+// summarised returns a topology of racks, as in placed, whose keyspaces only stored summaries describe.
+func summarised(racks string, all ...*agentv1.HealthFacts) Topology {
 	var reports []healthReport
 	for _, facts := range all {
 		reports = append(reports, healthReport{facts: facts})
@@ -44,14 +44,14 @@ func TestASummaryDecidesOnlyWithoutAListAndUntilTheUpgradeIsFinalized(t *testing
 			r.Upgrade(t)
 		}
 
-		p := read(r, func(ctx context.Context, q state.Querier, cluster string) (Picture, error) {
-			return PictureOf(ctx, q, cluster, r.Clock.Now())
+		p := read(r, func(ctx context.Context, q state.Querier, cluster string) (Topology, error) {
+			return TopologyOf(ctx, q, cluster, r.Clock.Now())
 		})
 		expect(t, c.name+": it decides", p.summary != nil, c.want)
 		expect(t, c.name+": keyspaces are lacking", p.LacksKeyspaces(), !c.want)
 	}
 
-	expect(t, "an empty summary lacks keyspaces", Picture{summary: &summary{}}.LacksKeyspaces(), true)
+	expect(t, "an empty summary lacks keyspaces", Topology{summary: &summary{}}.LacksKeyspaces(), true)
 }
 
 func TestWithSummariesARackGoesAtOnceOnlyIfEachHoldsOneReplica(t *testing.T) {
@@ -136,5 +136,5 @@ func TestASummaryNeedsAReportAndEachRack(t *testing.T) {
 	expect(t, "reports without a summary", hasOnlySummaries([]healthReport{{facts: &agentv1.HealthFacts{}}}), false)
 
 	p := summarised("a b c", placing(3))
-	expectPhrase(t, "a node without a rack", p.summary.whyOneByOne(append(p.nodes("abc"), Node{Name: "z"})), "rack of z")
+	expectPhrase(t, "a node without a rack", p.summary.whyOneByOne(append(p.nodes("abc"), Placement{Name: "z"})), "rack of z")
 }

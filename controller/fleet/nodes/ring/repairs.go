@@ -33,7 +33,7 @@ func (h RingHealth) RepairWith(node string, since uint64) string {
 	}
 
 	for _, m := range h.Members {
-		if m.Look < since {
+		if m.HealthSeq < since {
 			continue
 		}
 

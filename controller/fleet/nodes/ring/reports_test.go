@@ -137,14 +137,14 @@ func TestAReportIsNewIfAnyOfItsPartsIs(t *testing.T) {
 
 func TestTheResponseTimeIgnoresPeriodicReports(t *testing.T) {
 	r := settled(t, "a")
-	look := r.requestHealth()
+	seq := r.requestHealth()
 
 	r.Clock.Advance(3 * time.Second)
-	r.report('a', &agentv1.InstanceFacts{Health: &agentv1.HealthFacts{Look: look}})
+	r.report('a', &agentv1.InstanceFacts{Health: &agentv1.HealthFacts{Look: seq}})
 	expect(t, "after the answer", read(r, HealthResponseTime), 3*time.Second)
 
 	r.Clock.Advance(10 * time.Minute)
-	r.report('a', &agentv1.InstanceFacts{Health: &agentv1.HealthFacts{Look: look, Source: "jmx"}})
+	r.report('a', &agentv1.InstanceFacts{Health: &agentv1.HealthFacts{Look: seq, Source: "jmx"}})
 	expect(t, "after a periodic report", read(r, HealthResponseTime), 0)
 }
 

@@ -10,8 +10,8 @@ import (
 
 // This file says which nodes may restart or reload together. A reload that goes wrong takes a replica away, as a restart does.
 
-// Node is an enrolled node, with the place by which its caller forms waves.
-type Node struct {
+// Placement is an enrolled node, with the place by which its caller forms waves.
+type Placement struct {
 	Name string
 	topology.Place
 }
@@ -28,8 +28,8 @@ var NodesPerMove = 32
 // WidthOf returns how many nodes of a rack move at once in a ring of this size, if it can lose a rack.
 func WidthOf(size int) int { return max(min(size/NodesPerMove, MaxWidth), RackWidth) }
 
-// WithoutLogins returns the picture without system_auth, for a caller that judges logins apart.
-func (p Picture) WithoutLogins() Picture {
+// WithoutLogins returns the topology without system_auth, for a caller that judges logins apart.
+func (p Topology) WithoutLogins() Topology {
 	p.Ring = p.Only(func(k topology.Keyspace) bool { return !k.IsAuth() })
 	if p.summary != nil {
 		p.summary = p.summary.withoutAuth()
@@ -38,18 +38,18 @@ func (p Picture) WithoutLogins() Picture {
 }
 
 // LacksKeyspaces reports whether no agent has read the keyspaces, not even for a summary.
-func (p Picture) LacksKeyspaces() bool {
+func (p Topology) LacksKeyspaces() bool {
 	return len(p.Keyspaces) == 0 && (p.summary == nil || p.summary.replicas == 0)
 }
 
-// WithoutKeyspaces returns the picture with only the members, for a caller that judges the keyspaces later.
-func (p Picture) WithoutKeyspaces() Picture {
+// WithoutKeyspaces returns the topology with only the members, for a caller that judges the keyspaces later.
+func (p Topology) WithoutKeyspaces() Topology {
 	p.Ring = p.roster.ring
 	return p
 }
 
 // WhyOneByOne says why several nodes of a rack must not change at once, or returns "".
-func (p Picture) WhyOneByOne(nodes []Node) string {
+func (p Topology) WhyOneByOne(nodes []Placement) string {
 	if p.summary != nil {
 		return p.summary.whyOneByOne(p.owners(nodes))
 	}
@@ -60,7 +60,7 @@ func (p Picture) WhyOneByOne(nodes []Node) string {
 }
 
 // HasThreeRacks reports whether a keyspace with three replicas in each data centre could lose any rack. It needs no list of keyspaces.
-func (p Picture) HasThreeRacks(nodes []Node) bool {
+func (p Topology) HasThreeRacks(nodes []Placement) bool {
 	if p.summary != nil {
 		fewest, _, _ := countRacks(p.owners(nodes))
 		return fewest >= fewestRacks
@@ -69,7 +69,7 @@ func (p Picture) HasThreeRacks(nodes []Node) bool {
 }
 
 // whyMisplaced names a node that its wave would put into another rack than the ring does.
-func (p Picture) whyMisplaced(nodes []Node) string {
+func (p Topology) whyMisplaced(nodes []Placement) string {
 	for _, n := range nodes {
 		if at, _ := p.PlaceOf(n.Name); at != n.Place && !p.IsCoordinator(n.Name) {
 			return fmt.Sprintf("the agent of %s and the ring do not name the same rack", resource.Last(n.Name))
@@ -79,7 +79,7 @@ func (p Picture) whyMisplaced(nodes []Node) string {
 }
 
 // RackHoldsLogins reports whether some rack of several nodes holds so much of system_auth that logins fail without it.
-func (p Picture) RackHoldsLogins() bool {
+func (p Topology) RackHoldsLogins() bool {
 	if p.summary != nil {
 		return p.summary.hasWeakAuth()
 	}
@@ -91,25 +91,25 @@ func (p Picture) RackHoldsLogins() bool {
 // Restart describes nodes of one rack that are about to stop.
 type Restart struct {
 	// Nodes has one, or all of its rack if others may join it.
-	Nodes []Node
+	Nodes []Placement
 	// UsesLogins is true if a node may read roles meanwhile, and AreRacksSafe if the ring can lose any rack then.
 	UsesLogins, AreRacksSafe bool
 }
 
 // Blockers returns the names of the missing nodes for which a restart must wait, because together they would cost more than it
 // does alone.
-func (p Picture) Blockers(r Restart, missing []Node) map[string]bool {
+func (p Topology) Blockers(r Restart, missing []Placement) map[string]bool {
 	if p.summary != nil {
 		return p.summary.blockers(r, missing)
 	}
 
 	stopping, blockers := p.hostIDsOf(namesOf(r.Nodes)...), map[string]bool{}
-	spares := func(down ...Node) bool { return p.spares(stopping, p.hostIDsOf(namesOf(down)...), r.UsesLogins) }
+	spares := func(down ...Placement) bool { return p.spares(stopping, p.hostIDsOf(namesOf(down)...), r.UsesLogins) }
 	if spares(missing...) {
 		return blockers
 	}
 
-	var rest []Node
+	var rest []Placement
 	for _, n := range missing {
 		if spares(n) {
 			rest = append(rest, n)
@@ -126,7 +126,7 @@ func (p Picture) Blockers(r Restart, missing []Node) map[string]bool {
 	return blockers
 }
 
-func (p Picture) spares(stopping, down []string, usesLogins bool) bool {
+func (p Topology) spares(stopping, down []string, usesLogins bool) bool {
 	if !p.Usual().Added(stopping, down).IsNone() {
 		return false
 	}
@@ -147,7 +147,7 @@ func (p Picture) spares(stopping, down []string, usesLogins bool) bool {
 	return !slices.ContainsFunc(down, isNeighbour) || !slices.ContainsFunc(p.Only(topology.Keyspace.IsAuth).Lost(first.HostID).Losses, isHere)
 }
 
-func namesOf(nodes []Node) []string {
+func namesOf(nodes []Placement) []string {
 	names := make([]string, len(nodes))
 	for i, n := range nodes {
 		names[i] = n.Name

@@ -22,8 +22,8 @@ type HealthReason struct {
 
 // Need holds a gate's requirements for health reports.
 type Need struct {
-	// Look is the health request that reports must answer, as returned by AskHealth. 0 accepts any report.
-	Look uint64
+	// HealthSeq is the health request that reports must answer, as returned by AskHealth. 0 accepts any report.
+	HealthSeq uint64
 	// After is the time of the oldest acceptable report, by the state's clock. Zero accepts any report.
 	After time.Time
 	// Probe requires range reads. Without it, gossip alone decides if agents cannot log in to Cassandra.
@@ -37,8 +37,8 @@ type Need struct {
 }
 
 // isStale reports whether a report is too old, or missing where range reads are needed.
-func (n Need) isStale(look uint64, seen time.Time) bool {
-	if look < n.Look {
+func (n Need) isStale(seq uint64, seen time.Time) bool {
+	if seq < n.HealthSeq {
 		return true
 	}
 	if seen.Before(n.After) {
@@ -120,7 +120,7 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 	if needsProbes && probed < wanted {
 		say("health-unprobed", cause.Cause{Code: cause.FewProbes, Count: probed, Of: wanted, Detail: whyUnprobed(fresh)})
 	}
-	if need.isStale(self.Look, self.Seen) {
+	if need.isStale(self.HealthSeq, self.Seen) {
 		say("health-unknown", cause.Cause{Code: cause.OperationsUnknown})
 	}
 	out = append(out, w.ring...)
@@ -148,7 +148,7 @@ func (m *MemberHealth) findProblems(need Need) []HealthReason {
 
 // busyReasons returns a reason if the member's agent reports running operations.
 func (m *MemberHealth) busyReasons(need Need) []HealthReason {
-	if len(m.Works) == 0 || m.Look < need.Look {
+	if len(m.Works) == 0 || m.HealthSeq < need.HealthSeq {
 		return nil
 	}
 	return []HealthReason{{Code: "busy", Cause: cause.Cause{Code: cause.Busy, Node: m.nodeOrAddress(), Detail: describeWorks(m.Works)}}}
@@ -179,7 +179,7 @@ func (m MemberHealth) displayName() string {
 
 // freshWitnesses returns the witnesses whose reports are recent enough for need.
 func (m MemberHealth) freshWitnesses(need Need) []Witness {
-	stale := func(w Witness) bool { return need.isStale(w.Look, w.Seen) }
+	stale := func(w Witness) bool { return need.isStale(w.HealthSeq, w.Seen) }
 	if !slices.ContainsFunc(m.Witnesses, stale) {
 		return m.Witnesses
 	}
@@ -273,15 +273,15 @@ func (h RingHealth) Objectors(since uint64, limit int, excused map[string]bool) 
 	looks := map[string]uint64{}
 	for _, m := range h.Members {
 		if len(m.Works) > 0 {
-			looks[m.Node] = m.Look
+			looks[m.Node] = m.HealthSeq
 		}
 		if m.Outside {
 			continue
 		}
 
 		for _, w := range m.Witnesses {
-			if w.Look >= since && len(m.reportProblems([]Witness{w}, excused)) > 0 {
-				looks[w.Node] = w.Look
+			if w.HealthSeq >= since && len(m.reportProblems([]Witness{w}, excused)) > 0 {
+				looks[w.Node] = w.HealthSeq
 			}
 		}
 	}

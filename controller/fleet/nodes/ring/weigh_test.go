@@ -14,9 +14,9 @@ var reportTime = time.Unix(1000, 0)
 func healthy(nodes string) RingHealth {
 	var h RingHealth
 	for _, n := range strings.Split(nodes, "") {
-		m := MemberHealth{Node: n, HostID: n, Look: 5, Seen: reportTime}
+		m := MemberHealth{Node: n, HostID: n, HealthSeq: 5, Seen: reportTime}
 		for _, other := range strings.Split(strings.Replace(nodes, n, "", 1), "") {
-			m.Witnesses = append(m.Witnesses, Witness{Node: other, Up: true, State: "normal", Look: 5, Seen: reportTime, Probe: &RangeProbe{}})
+			m.Witnesses = append(m.Witnesses, Witness{Node: other, Up: true, State: "normal", HealthSeq: 5, Seen: reportTime, Probe: &RangeProbe{}})
 		}
 		h.Members = append(h.Members, m)
 	}
@@ -38,7 +38,7 @@ func TestWhatHoldsANode(t *testing.T) {
 		change func(ring)
 		want   string
 	}{
-		{"nothing", Need{Look: 5, After: reportTime, Probe: true}, func(ring) {}, ""},
+		{"nothing", Need{HealthSeq: 5, After: reportTime, Probe: true}, func(ring) {}, ""},
 
 		{"one witness is not enough", Need{}, cIsSilent, "health-unknown"},
 		{"unless the other is excused", excusesC, cIsSilent, ""},
@@ -47,7 +47,7 @@ func TestWhatHoldsANode(t *testing.T) {
 		{"or has never started", Need{}, func(m ring) { cIsSilent(m); m[2].HostID, m[2].Witnesses[0].Lacks = "", true }, ""},
 		{"a member without an agent or an ID", Need{}, func(m ring) { m[2].Node, m[2].HostID, m[2].Witnesses[0].Up = "", "", false }, "replica-down"},
 
-		{"a witness of an earlier request", Need{Look: 5}, func(m ring) { m[0].Witnesses[0].Look = 4 }, "health-unknown"},
+		{"a witness of an earlier request", Need{HealthSeq: 5}, func(m ring) { m[0].Witnesses[0].HealthSeq = 4 }, "health-unknown"},
 		{"a witness of an earlier time", Need{After: reportTime}, func(m ring) { m[0].Witnesses[0].Seen = time.Unix(1, 0) }, "health-unknown"},
 		{"its own report is missing", Need{Probe: true}, func(m ring) { m[0].Seen = time.Time{} }, "health-unknown"},
 		{"gossip alone needs no report", Need{}, func(m ring) { m[0].Seen = time.Time{} }, ""},
@@ -71,8 +71,8 @@ func TestWhatHoldsANode(t *testing.T) {
 			m[1].Witnesses[0].Probe, m[1].Witnesses[1].Probe = failing("shop.t", "QUORUM"), nil
 		}, "quorum-failed"},
 
-		{"a stream", Need{Look: 5}, func(m ring) { m[1].Works = []Work{{Kind: "stream"}} }, "busy"},
-		{"a stream in an old answer", Need{Look: 5}, func(m ring) { m[1].Works, m[1].Look = []Work{{Kind: "stream"}}, 4 }, ""},
+		{"a stream", Need{HealthSeq: 5}, func(m ring) { m[1].Works = []Work{{Kind: "stream"}} }, "busy"},
+		{"a stream in an old answer", Need{HealthSeq: 5}, func(m ring) { m[1].Works, m[1].HealthSeq = []Work{{Kind: "stream"}}, 4 }, ""},
 		{"a repair", Need{}, func(m ring) { m[1].Works = repair }, ""},
 		{"a repair that the caller waits for", Need{NoRepairs: true}, func(m ring) { m[1].Works = repair }, "busy"},
 	} {
@@ -99,10 +99,10 @@ func TestAMissingWitnessLeadsToTheMembersWithoutAnAgent(t *testing.T) {
 
 func TestOnlyNodesWithANewComplaintAreAskedAgain(t *testing.T) {
 	h := healthy("abcde")
-	seeDown := func(member int, witness string, look uint64) {
+	seeDown := func(member int, witness string, seq uint64) {
 		all := h.Members[member].Witnesses
 		w := &all[slices.IndexFunc(all, func(w Witness) bool { return w.Node == witness })]
-		w.Up, w.Look = false, look
+		w.Up, w.HealthSeq = false, seq
 	}
 
 	h.Members[0].Works, h.Members[4].Outside = []Work{{Kind: "stream"}}, true

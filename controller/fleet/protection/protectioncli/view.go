@@ -35,7 +35,7 @@ func view(s *cli.Session, p api.ClusterProtections) term.View {
 		return term.View{Table: t, Note: portNotes(p) +
 			"`csm cluster secure " + id + "` turns them on. `csm protection keep " + id + "` requires those that are on."}
 	}
-	return term.View{Table: t, Note: strings.TrimSpace(doorNotes(p) + notes(s, p))}
+	return term.View{Table: t, Note: strings.TrimSpace(openNotes(p) + notes(s, p))}
 }
 
 // portNotes names the ports that are open or unknown in a cluster without protections.
@@ -48,8 +48,8 @@ func portNotes(p api.ClusterProtections) (text string) {
 	return text
 }
 
-// doorNotes shows the key exchange of the ports, and the open doors that no condition reports.
-func doorNotes(p api.ClusterProtections) (text string) {
+// openNotes shows the key exchange of the ports, and what stays open although no condition reports it.
+func openNotes(p api.ClusterProtections) (text string) {
 	nodes := map[string]int{}
 	for _, x := range p.KeyExchanges {
 		nodes["internode "+cmp.Or(x.Internode, "unknown")+", CQL "+cmp.Or(x.CQL, "unknown")]++

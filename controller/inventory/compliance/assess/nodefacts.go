@@ -24,7 +24,7 @@ var whyNodeFactIsMissing = map[string]string{
 	"open_port": "a port is not examined, or the agent cannot list the ports; see `csm protection list`",
 }
 
-func nodeFacts(n registry.NodeFacts, report *readiness.NodeReport, now time.Time) catalog.Facts {
+func nodeFacts(n registry.Reported, report *readiness.NodeReport, now time.Time) catalog.Facts {
 	f := facts.OfNode(n.Instance, report, now)
 	f["name"], f["cluster"] = resource.Last(n.Name), resource.Segment(n.Name, "clusters")
 	return f

@@ -16,7 +16,7 @@ import (
 )
 
 // memberSubjects returns the subjects of all members of a ring, with or without an agent.
-func memberSubjects(cluster string, nodes []registry.NodeFacts, report readiness.Report, m ring.Membership, now time.Time) (out []Subject) {
+func memberSubjects(cluster string, nodes []registry.Reported, report readiness.Report, m ring.Membership, now time.Time) (out []Subject) {
 	reports, listed, enrolled := map[string]*readiness.NodeReport{}, map[string]bool{}, map[string]bool{}
 	for i, r := range report.Nodes {
 		reports[r.Node] = &report.Nodes[i]

@@ -17,7 +17,7 @@ import (
 
 // testRing is a ring of one node, with shortcuts to its parts.
 type testRing struct {
-	registry.NodeFacts
+	registry.Reported
 	*agentv1.Observation
 	ring.Membership
 	readiness.NodeReport
@@ -32,7 +32,7 @@ func ringSubjects(change func(*testRing)) []Subject {
 	port := probe.Result{Encryption: probe.TLS, ClientAuth: "required", KeyExchange: "X25519", Protocols: []string{"TLS 1.3"}, Exhaustive: true}
 	r := testRing{Observation: o, cql: port, internode: port, NodeReport: readiness.NodeReport{Node: n1},
 		Membership: ring.Membership{Witnesses: []string{n1}, Members: []ring.Member{{HostID: "a", Address: "10.0.0.1", Node: n1}}},
-		NodeFacts: registry.NodeFacts{Name: n1, State: "active", Connected: true, Instance: &agentv1.InstanceFacts{HostId: "a",
+		Reported: registry.Reported{Name: n1, State: "active", Connected: true, Instance: &agentv1.InstanceFacts{HostId: "a",
 			Running: true, StoragePort: 7000, Observation: o, Authenticator: "PasswordAuthenticator", Jmx: &agentv1.JMXFacts{Seen: true},
 			Client: &agentv1.TLSSection{Enabled: true}, Internode: &agentv1.TLSSection{Enabled: true, Mode: "all", ClientAuth: "true"}}}}
 	r.Instance.Migration = &agentv1.MigrationFacts{Doors: &agentv1.DoorFacts{Listeners: &agentv1.ListenerFacts{}}}
@@ -40,7 +40,7 @@ func ringSubjects(change func(*testRing)) []Subject {
 	change(&r)
 	o.Ports = []*agentv1.ObservedPort{{Address: "10.0.0.1:9042", Result: probe.Pack(r.cql)},
 		{Address: "10.0.0.1:7000", Result: probe.Pack(r.internode)}}
-	return memberSubjects("tenants/default/clusters/prod", []registry.NodeFacts{r.NodeFacts},
+	return memberSubjects("tenants/default/clusters/prod", []registry.Reported{r.Reported},
 		readiness.Report{Nodes: []readiness.NodeReport{r.NodeReport}}, r.Membership, statetest.Start)
 }
 

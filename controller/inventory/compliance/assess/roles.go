@@ -21,7 +21,7 @@ import (
 type RoleReader func(ctx context.Context, cluster string) (systemauth.Summary, error)
 
 // addFacts adds what the roles and the agents' attempts show to the subject of a ring. A default password that works anywhere counts.
-func (read RoleReader) addFacts(ctx context.Context, s *Subject, nodes []registry.NodeFacts, now time.Time) {
+func (read RoleReader) addFacts(ctx context.Context, s *Subject, nodes []registry.Reported, now time.Time) {
 	why := "the hash of the password cannot be checked"
 	if summary, err := read.ifRunning(ctx, s.Resource, nodes); err != nil {
 		why = fault.From(err).Message + "; CSM reads roles through `csm db connect`"
@@ -43,8 +43,8 @@ func (read RoleReader) addFacts(ctx context.Context, s *Subject, nodes []registr
 }
 
 // ifRunning spares the timeouts of a cluster that is known to be down.
-func (read RoleReader) ifRunning(ctx context.Context, cluster string, nodes []registry.NodeFacts) (systemauth.Summary, error) {
-	if !slices.ContainsFunc(nodes, func(n registry.NodeFacts) bool { return n.Instance.GetRunning() }) {
+func (read RoleReader) ifRunning(ctx context.Context, cluster string, nodes []registry.Reported) (systemauth.Summary, error) {
+	if !slices.ContainsFunc(nodes, func(n registry.Reported) bool { return n.Instance.GetRunning() }) {
 		return systemauth.Summary{}, fault.New(fault.Unavailable, "ring-unreachable", "no agent reports a running node")
 	}
 	return read(ctx, cluster)
@@ -58,7 +58,7 @@ type NodesWithRoles struct {
 }
 
 // Facts implements readiness.Facts. Roles that cannot be read add nothing; the condition database-unreachable reports that.
-func (w NodesWithRoles) Facts(ctx context.Context, cluster string) ([]registry.NodeFacts, error) {
+func (w NodesWithRoles) Facts(ctx context.Context, cluster string) ([]registry.Reported, error) {
 	nodes, err := w.Nodes.Facts(ctx, cluster)
 	if err != nil {
 		return nil, err

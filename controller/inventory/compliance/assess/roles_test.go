@@ -15,9 +15,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
 )
 
-type fixedNodes []registry.NodeFacts
+type fixedNodes []registry.Reported
 
-func (n fixedNodes) Facts(context.Context, string) ([]registry.NodeFacts, error) { return n, nil }
+func (n fixedNodes) Facts(context.Context, string) ([]registry.Reported, error) { return n, nil }
 
 func TestADefaultPasswordCountsFromRolesOrFromAnAgent(t *testing.T) {
 	const kept, lost = agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, agentv1.ProtectionResult_PROTECTION_RESULT_LOST

@@ -34,15 +34,15 @@ func (s *Simulator) Line(c net.Conn) (_ net.Conn, known func(controller string))
 	return l, func(name string) { l.sender.Store(&name) }
 }
 
-// Door wraps a listener for agents or API clients so that this controller's faults apply to its connections.
-func (s *Simulator) Door(l net.Listener) net.Listener { return door{l, s} }
+// Listener wraps a listener for agents or API clients so that this controller's faults apply to its connections.
+func (s *Simulator) Listener(l net.Listener) net.Listener { return listener{l, s} }
 
-type door struct {
+type listener struct {
 	net.Listener
 	s *Simulator
 }
 
-func (d door) Accept() (net.Conn, error) {
+func (d listener) Accept() (net.Conn, error) {
 	c, err := d.Listener.Accept()
 	if err != nil {
 		return nil, err

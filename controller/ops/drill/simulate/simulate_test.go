@@ -24,7 +24,7 @@ func pair(t *testing.T, s *Simulator, sender string) (near, far net.Conn) {
 		t.Fatal(err)
 	}
 	if sender == "" {
-		near, err = s.Door(l).Accept()
+		near, err = s.Listener(l).Accept()
 	} else {
 		var raw net.Conn
 		raw, err = l.Accept()

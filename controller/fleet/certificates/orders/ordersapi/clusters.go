@@ -76,23 +76,23 @@ func authorizeCA(ctx context.Context, name string) error {
 	return rest.Authorize(ctx, "authority:get", name)
 }
 
-func (s service) standing(ctx context.Context, cluster string) (orders.Standing, error) {
+func (s service) signerStatus(ctx context.Context, cluster string) (orders.SignerStatus, error) {
 	if _, err := s.fleet.GetCluster(ctx, cluster); err != nil {
-		return orders.Standing{}, err
+		return orders.SignerStatus{}, err
 	}
-	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (orders.Standing, error) {
-		return orders.ReadStanding(ctx, q, cluster)
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (orders.SignerStatus, error) {
+		return orders.ReadSignerStatus(ctx, q, cluster)
 	})
 }
 
 func (s service) cqlAuthority(ctx context.Context, cluster string) (*rest.Body[CQLAuthority], error) {
-	x, err := s.standing(ctx, cluster)
+	x, err := s.signerStatus(ctx, cluster)
 	return &rest.Body[CQLAuthority]{Body: CQLAuthority{Cluster: cluster, Authority: x.Authority, Announced: x.Announced, Nodes: len(x.Nodes),
 		Serving: len(x.Serving), Unable: x.Unable, Roots: string(certificate.EncodeDER(x.Roots...))}}, err
 }
 
 func (s service) describeChange(ctx context.Context, c *rest.Call, p *plan.Plan) error {
-	x, err := s.standing(ctx, c.Name)
+	x, err := s.signerStatus(ctx, c.Name)
 	if err != nil {
 		return err
 	}

@@ -63,11 +63,11 @@ func (s service) conditions(ctx context.Context) ([]health.Condition, error) {
 			return nil, err
 		}
 		for _, cluster := range clusters {
-			x, err := orders.ReadStanding(ctx, q, cluster)
+			x, err := orders.ReadSignerStatus(ctx, q, cluster)
 			if err != nil {
 				return nil, err
 			}
-			out = slices.Concat(out, judgeStanding(cluster, x), judgeShortChains(cluster, x.CutShort, now), judgeCross(cluster, x.Crossed, now))
+			out = slices.Concat(out, judgeSigner(cluster, x), judgeShortChains(cluster, x.CutShort, now), judgeCross(cluster, x.Crossed, now))
 		}
 
 		unanswered, err := orders.Unanswered(ctx, q, "")
@@ -93,7 +93,7 @@ func (s service) conditions(ctx context.Context) ([]health.Condition, error) {
 	})
 }
 
-func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
+func judgeSigner(cluster string, x orders.SignerStatus) (out []health.Condition) {
 	id := resource.Last(cluster)
 	if len(x.Shared) > 0 {
 		a := orders.Adoption{Authority: x.Authority, Shared: x.Shared}
@@ -166,7 +166,7 @@ func endingSoon(all []orders.ShortChain, now time.Time) []orders.ShortChain {
 	return ending
 }
 
-func judgeRevokedChain(cluster string, x orders.Standing) health.Condition {
+func judgeRevokedChain(cluster string, x orders.SignerStatus) health.Condition {
 	id, ca := resource.Last(cluster), resource.Parent(x.RevokedCA.Name)
 	c := revokedChain.On(cluster, "%d of %d nodes, such as %s, serve a chain with the revoked CA %s", len(x.UnderRevoked), len(x.Nodes),
 		resource.Last(x.UnderRevoked[0]), authority.ShortName(x.RevokedCA.Name))

@@ -107,7 +107,7 @@ func warnOfBlocked(ctx context.Context, q state.Querier, authority string) error
 	}
 
 	for _, cluster := range clusters {
-		x, err := orders.ReadStanding(ctx, q, cluster)
+		x, err := orders.ReadSignerStatus(ctx, q, cluster)
 		if err != nil {
 			return err
 		}

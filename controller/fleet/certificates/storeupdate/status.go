@@ -18,8 +18,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Standing is the status of a node, for code that coordinates many nodes. Both Apply and readers may use it.
-type Standing struct {
+// NodeStatus is the status of a node, for code that coordinates many nodes. Both Apply and readers may use it.
+type NodeStatus struct {
 	Node        string
 	Incarnation uint64
 	// Agent is fleetdb.Active, Suspended, Revoked or Pending. Mode and Hold come from the agent's last report.
@@ -39,13 +39,13 @@ type Standing struct {
 	Connections uint32
 	// Waits is the time until which the node's move waits for Cassandra to poll its files, or zero.
 	Waits  time.Time
-	Stores []StoreStanding
+	Stores []StoreStatus
 	// Claim is the node's open move, or nil.
-	Claim *ClaimStanding
+	Claim *ClaimStatus
 }
 
-// StoreStanding is the status of a store.
-type StoreStanding struct {
+// StoreStatus is the status of a store.
+type StoreStatus struct {
 	Store                 string
 	Generation, Installed uint64
 	State                 agentv1.InstallState
@@ -65,8 +65,8 @@ type StoreStanding struct {
 	NotAfter time.Time
 }
 
-// ClaimStanding is an open move.
-type ClaimStanding struct {
+// ClaimStatus is an open move.
+type ClaimStatus struct {
 	Store        string
 	Since, Until time.Time
 }
@@ -80,15 +80,15 @@ func Connected(ctx context.Context, q state.Querier, node string, incarnation ui
 	return n > 0, err
 }
 
-// Standings reads the status of a cluster's nodes, sorted by name.
-func Standings(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]Standing, error) {
-	out, err := standings.Of(ctx, q, cluster)
+// NodeStatuses reads the status of a cluster's nodes, sorted by name.
+func NodeStatuses(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]NodeStatus, error) {
+	out, err := statuses.Of(ctx, q, cluster)
 	if err != nil {
 		return nil, err
 	}
 	type claimOf struct {
 		node string
-		ClaimStanding
+		ClaimStatus
 	}
 	claims, err := state.Collect(ctx, q, func(r state.Scanner) (c claimOf, err error) {
 		var since, until int64
@@ -99,8 +99,8 @@ func Standings(ctx context.Context, q state.Querier, cluster string, now time.Ti
 		WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY opened`,
 		cluster, now.UnixMilli())
 	for _, c := range claims {
-		if n := StandingOf(out, c.node); n != nil {
-			n.Claim = &c.ClaimStanding
+		if n := StatusOf(out, c.node); n != nil {
+			n.Claim = &c.ClaimStatus
 		}
 	}
 	return out, err
@@ -114,8 +114,8 @@ func Claimants(ctx context.Context, q state.Querier, cluster string, now time.Ti
 }
 
 // Placed returns the nodes that have joined, with their places.
-func Placed(all []Standing) []ring.Node {
-	nodes := make([]ring.Node, 0, len(all))
+func Placed(all []NodeStatus) []ring.Placement {
+	nodes := make([]ring.Placement, 0, len(all))
 	for i := range all {
 		if all[i].Incarnation > 0 {
 			nodes = append(nodes, all[i].Placed())
@@ -125,12 +125,12 @@ func Placed(all []Standing) []ring.Node {
 }
 
 // Placed returns the node with its place.
-func (s *Standing) Placed() ring.Node {
-	return ring.Node{Name: s.Node, Place: topology.Place{Datacenter: s.Datacenter, Rack: s.Rack}}
+func (s *NodeStatus) Placed() ring.Placement {
+	return ring.Placement{Name: s.Node, Place: topology.Place{Datacenter: s.Datacenter, Rack: s.Rack}}
 }
 
-// StandingOf finds a node in the result of Standings. It returns nil if the node is absent.
-func StandingOf(all []Standing, node string) *Standing {
+// StatusOf finds a node in the result of NodeStatuses. It returns nil if the node is absent.
+func StatusOf(all []NodeStatus, node string) *NodeStatus {
 	i, ok := sort.Find(len(all), func(i int) int { return strings.Compare(node, all[i].Node) })
 	if !ok {
 		return nil
@@ -138,12 +138,12 @@ func StandingOf(all []Standing, node string) *Standing {
 	return &all[i]
 }
 
-// standings omits claims, because they expire without a command.
-var standings = derived.List[Standing]{Name: "standings", Read: readStandings, Child: func(s *Standing) string { return s.Node },
+// statuses omits claims, because they expire without a command.
+var statuses = derived.List[NodeStatus]{Name: "standings", Read: readStatuses, Child: func(s *NodeStatus) string { return s.Node },
 	From: map[string]string{"clusters": "name", "nodes": "name", "agents": "node", "ring_seen": "node", "stores": "node"}}
 
-func readStandings(ctx context.Context, q state.Querier, first, last string) ([]Standing, error) {
-	out, err := state.Collect(ctx, q, scanStanding,
+func readStatuses(ctx context.Context, q state.Querier, first, last string) ([]NodeStatus, error) {
+	out, err := state.Collect(ctx, q, scanStatus,
 		`SELECT n.name, n.incarnation, n.running, n.instance, coalesce(g.state, ?), coalesce(g.mode, 0), coalesce(g.hold, ''), coalesce(g.connected, 0),
 		EXISTS (SELECT 1 FROM ring_seen r WHERE r.node = n.name AND r.incarnation = n.incarnation) FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.name BETWEEN ? AND ? ORDER BY n.name`,
 		fleetdb.Pending, first, last)
@@ -152,7 +152,7 @@ func readStandings(ctx context.Context, q state.Querier, first, last string) ([]
 	}
 	type storeOf struct {
 		node string
-		StoreStanding
+		StoreStatus
 	}
 	stores, err := state.Collect(ctx, q, func(r state.Scanner) (s storeOf, err error) {
 		row := fleetdb.Store{}
@@ -179,8 +179,8 @@ func readStandings(ctx context.Context, q state.Querier, first, last string) ([]
 		return nil, err
 	}
 	for _, s := range stores {
-		n := StandingOf(out, s.node)
-		n.Stores = append(n.Stores, s.StoreStanding)
+		n := StatusOf(out, s.node)
+		n.Stores = append(n.Stores, s.StoreStatus)
 	}
 	return out, nil
 }
@@ -192,7 +192,7 @@ func DesiredGeneration(ctx context.Context, q state.Querier, node, store string)
 	return generation, known, err
 }
 
-func scanStanding(r state.Scanner) (s Standing, err error) {
+func scanStatus(r state.Scanner) (s NodeStatus, err error) {
 	var b []byte
 	var mode agentv1.Mode
 	if err := r.Scan(&s.Node, &s.Incarnation, &s.Running, &b, &s.Agent, &mode, &s.Hold, &s.Connected, &s.Met); err != nil {

@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// dutyEvery is how often a running loop checks that its tenants are still its own.
-	dutyEvery = 500 * time.Millisecond
-	// dutyMaxAge is how long a controller keeps its tenants without contact with a leader. The others soon replace it.
-	dutyMaxAge = 4 * time.Second
+	// assignmentEvery is how often a running loop checks that its tenants are still its own.
+	assignmentEvery = 500 * time.Millisecond
+	// assignmentMaxAge is how long a controller keeps its tenants without contact with a leader. The others soon replace it.
+	assignmentMaxAge = 4 * time.Second
 )
 
 // assignment is a controller's share of the leader's work.
@@ -46,14 +46,14 @@ func (r *Router) currentAssignment(ctx context.Context) (assignment, error) {
 	all, err := r.bindings(ctx)
 	for tenant, b := range all {
 		ready := r.Ready(b)
-		a.bound[tenant] = len(ready) > 0 && ready[0] == r.Controller && r.holdsKeys(b) && r.Quorum.Age() <= dutyMaxAge
+		a.bound[tenant] = len(ready) > 0 && ready[0] == r.Controller && r.holdsKeys(b) && r.Quorum.Age() <= assignmentMaxAge
 	}
 	return a, err
 }
 
-// WhileOnDuty implements feature.Env.WhileOnDuty. The context says which tenants this controller works for, and ends when
+// WhileAssigned implements feature.Env.WhileAssigned. The context says which tenants this controller works for, and ends when
 // that changes. If there are none, it has already ended.
-func (r *Router) WhileOnDuty(ctx context.Context) (context.Context, context.CancelFunc) {
+func (r *Router) WhileAssigned(ctx context.Context) (context.Context, context.CancelFunc) {
 	a, err := r.currentAssignment(ctx)
 	while := context.WithCancel
 	if a.leads {
@@ -66,7 +66,7 @@ func (r *Router) WhileOnDuty(ctx context.Context) (context.Context, context.Canc
 	}
 	go func() {
 		defer cancel()
-		tick := time.NewTicker(dutyEvery)
+		tick := time.NewTicker(assignmentEvery)
 		defer tick.Stop()
 		for {
 			select {

@@ -23,8 +23,8 @@ func ClientCertificate(s *cassandra.Store, now time.Time) (*tls.Certificate, err
 }
 
 func (p pair) clientCertificate(s *cassandra.Store, now time.Time) *tls.Certificate {
-	if p.key != nil && s.Company.Signed(p.key.Chain) {
-		if c := s.Company.Client(p.anchors, now); c != nil {
+	if p.key != nil && s.ExternalCA.Signed(p.key.Chain) {
+		if c := s.ExternalCA.Client(p.anchors, now); c != nil {
 			return c
 		}
 	}
@@ -33,7 +33,7 @@ func (p pair) clientCertificate(s *cassandra.Store, now time.Time) *tls.Certific
 
 // otherCA returns nil unless another CA may sign for the store.
 func (p pair) otherCA(s *cassandra.Store) *agentv1.OtherCA {
-	if s.Company == "" {
+	if s.ExternalCA == "" {
 		return nil
 	}
 
@@ -41,7 +41,7 @@ func (p pair) otherCA(s *cassandra.Store) *agentv1.OtherCA {
 	if p.key == nil {
 		return facts
 	}
-	if root := s.Company.RootOf(p.key.Chain); root != nil {
+	if root := s.ExternalCA.RootOf(p.key.Chain); root != nil {
 		sum := fingerprint(root)
 		facts.RootSha256 = sum[:]
 	}
@@ -53,11 +53,11 @@ func (p pair) otherCA(s *cassandra.Store) *agentv1.OtherCA {
 // The truststore of a CQL port is for the certificates of clients, and need not hold the issuer of the node's own. Such a leaf is its
 // own anchor: a probe still checks its dates, and that the node has its key. A pair of CSM always holds its issuer.
 func (p pair) servedRoots(s *cassandra.Store) []*x509.Certificate {
-	roots := slices.Concat(p.anchors, s.Company.Roots())
+	roots := slices.Concat(p.anchors, s.ExternalCA.Roots())
 	if s.Name != cassandra.StoreClient || p.leafOrNil() == nil {
 		return roots
 	}
-	if p.root() != "" || s.Company.Signed(p.key.Chain) {
+	if p.root() != "" || s.ExternalCA.Signed(p.key.Chain) {
 		return roots
 	}
 	return append(roots, p.key.Leaf())

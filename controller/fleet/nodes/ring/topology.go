@@ -21,8 +21,8 @@ import (
 // maxKeyspacesAge is how long a list of keyspaces counts. Agents read one each hour.
 const maxKeyspacesAge = 3 * time.Hour
 
-// Picture is a cluster's ring as its members report it, with the nodes that they are.
-type Picture struct {
+// Topology is a cluster's ring as its members report it, with the nodes that they are.
+type Topology struct {
 	topology.Ring
 	// Disputed names the keyspaces that agents report with different replication. The ring has each of their versions.
 	Disputed []string
@@ -34,7 +34,7 @@ type Picture struct {
 	summary *summary
 }
 
-// roster is the part of a Picture that the views give. It is shared, and must not be modified.
+// roster is the part of a Topology that the views give. It is shared, and must not be modified.
 type roster struct {
 	ring topology.Ring
 	// hostIDs has the member of each node that the views list.
@@ -46,8 +46,8 @@ type roster struct {
 // coordinator stands for the nodes that own no token, because no view has their host IDs.
 const coordinator = "coordinator"
 
-// PictureOf reads what the members of a ring report of it. Both Apply and readers may call it.
-func PictureOf(ctx context.Context, q state.Querier, cluster string, now time.Time) (p Picture, err error) {
+// TopologyOf reads what the members of a ring report of it. Both Apply and readers may call it.
+func TopologyOf(ctx context.Context, q state.Querier, cluster string, now time.Time) (p Topology, err error) {
 	if p.roster, err = rosterOf(ctx, q, cluster); err != nil {
 		return p, fmt.Errorf("read the members of %s: %w", cluster, err)
 	}
@@ -155,7 +155,7 @@ func (p Peer) member() topology.Member {
 }
 
 // addKeyspaces takes each version of a keyspace that a recent report has, because a member may have read them before a change.
-func (p *Picture) addKeyspaces(cluster string, reports []healthReport, now time.Time) {
+func (p *Topology) addKeyspaces(cluster string, reports []healthReport, now time.Time) {
 	unknown, isRead := whyNoKeyspaces(cluster, reports), map[[sha256.Size]byte]bool{}
 	versions, isWhole := map[string]string{}, true
 
@@ -193,7 +193,7 @@ func (p *Picture) addKeyspaces(cluster string, reports []healthReport, now time.
 }
 
 // addGroup adds the keyspaces of a group that versions lacks. That has the replication of each name.
-func (p *Picture) addGroup(group *agentv1.KeyspaceGroup, versions map[string]string) {
+func (p *Topology) addGroup(group *agentv1.KeyspaceGroup, versions map[string]string) {
 	k := topology.Keyspace{Strategy: group.Strategy, Factors: map[string]topology.Factor{}}
 	for _, f := range group.Factors {
 		k.Factors[f.Datacenter] = topology.Factor{Replicas: int(f.Replicas), Transient: int(f.Transient)}
@@ -233,7 +233,7 @@ func whyNoKeyspaces(cluster string, reports []healthReport) string {
 }
 
 // hostIDsOf returns the members that these nodes are. A node that may be any unmatched member stays unknown to the ring.
-func (p Picture) hostIDsOf(nodes ...string) []string {
+func (p Topology) hostIDsOf(nodes ...string) []string {
 	ids := make([]string, len(nodes))
 	for i, node := range nodes {
 		if ids[i] = p.roster.hostIDs[node]; ids[i] == "" && p.roster.isMatched {
@@ -244,15 +244,15 @@ func (p Picture) hostIDsOf(nodes ...string) []string {
 }
 
 // LostWithout returns what the ring loses while these nodes are down.
-func (p Picture) LostWithout(nodes ...string) topology.Outage {
+func (p Topology) LostWithout(nodes ...string) topology.Outage {
 	return p.Lost(p.hostIDsOf(nodes...)...)
 }
 
 // PlaceOf returns where the ring has a node. ok is false if no view places it.
-func (p Picture) PlaceOf(node string) (at topology.Place, ok bool) {
+func (p Topology) PlaceOf(node string) (at topology.Place, ok bool) {
 	m, _ := p.Member(p.roster.hostIDs[node])
 	return m.Place, m.IsKnown()
 }
 
 // IsCoordinator reports whether a node is known to own no token.
-func (p Picture) IsCoordinator(node string) bool { return p.hostIDsOf(node)[0] == coordinator }
+func (p Topology) IsCoordinator(node string) bool { return p.hostIDsOf(node)[0] == coordinator }

@@ -13,13 +13,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// withDoors returns a ring whose agents can close all doors. Its runs write no roles.
-func withDoors(t *testing.T, origin nodeconfig.Settings) *ring {
+// withOptionalStages returns a ring whose agents can have every optional stage. Its runs write no roles.
+func withOptionalStages(t *testing.T, origin nodeconfig.Settings) *ring {
 	r := toSecure(t, 3, origin, "audit", "logins", "replication", "superuser")
 	for _, n := range r.nodes {
 		n.facts.Doors = &agentv1.DoorFacts{Keystore: "/tls/keys", Truststore: "/tls/trust", HostNames: &agentv1.HostNameFacts{}}
 		n.Instance.BroadcastAddress, n.Instance.LinkSources = "10.0.0.1", []string{"10.0.0.1"}
-		for _, name := range protection.Doors {
+		for _, name := range protection.Conditional {
 			n.facts.Doors.Doors = append(n.facts.Doors.Doors, &agentv1.Door{Name: name})
 		}
 	}
@@ -34,7 +34,7 @@ func allClosed() nodeconfig.Settings {
 }
 
 func TestAStockRingClosesItsDoorsInTheSamePasses(t *testing.T) {
-	r := withDoors(t, stock)
+	r := withOptionalStages(t, stock)
 	r.start()
 	r.nodes[1].facts.Doors.JmxClients = []string{"10.9.0.1"}
 	r.stuckOn(cause.Cause{Code: cause.JMXClient, Node: "n2", Client: "10.9.0.1"}, "n1 n2 n3 n1 n2 n3")
@@ -55,7 +55,7 @@ func TestAStockRingClosesItsDoorsInTheSamePasses(t *testing.T) {
 
 func TestARingWithTLSGetsThePeerCAUnaskedAndNeverSplits(t *testing.T) {
 	origin := stock.After(nodeconfig.Require, false)
-	r := withDoors(t, origin)
+	r := withOptionalStages(t, origin)
 	if p := r.plan(); p.Secure.Restarts != 9 || stageState(p, nodeconfig.NodesOnly) != "pending" {
 		t.Fatalf("got %d restarts and the stages %v, want three passes with nodes-only", p.Secure.Restarts, p.Secure.Stages)
 	}
@@ -100,7 +100,7 @@ func TestADoorStaysOpenAndIsNamed(t *testing.T) {
 		"skipped":        {func(r *ring, _ *node) { r.spec.Skip = append(r.spec.Skip, "jmx") }, "jmx", "--add jmx", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := withDoors(t, stock)
+			r := withOptionalStages(t, stock)
 			c.change(r, r.nodes[1])
 			r.turn()
 

@@ -17,8 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Standing says how far a cluster has come with its choice. The lists hold full names of nodes.
-type Standing struct {
+// SignerStatus says how far a cluster has come with its choice. The lists hold full names of nodes.
+type SignerStatus struct {
 	Choice
 	// Roots is the result of the function Roots.
 	Roots [][]byte
@@ -50,7 +50,7 @@ type ShortChain struct {
 }
 
 // noteChain adds a node if the chain of its order has a revoked CA or a cross-certificate. known caches the authorities.
-func (s *Standing) noteChain(ctx context.Context, q state.Querier, o Order, known map[string]*authority.Authority) (err error) {
+func (s *SignerStatus) noteChain(ctx context.Context, q state.Querier, o Order, known map[string]*authority.Authority) (err error) {
 	if o.Authority == "" {
 		return nil
 	}
@@ -75,7 +75,7 @@ func (s *Standing) noteChain(ctx context.Context, q state.Querier, o Order, know
 }
 
 // noteBlocked adds a node if it cannot order, or only for a gateway's name. column holds its names as the table of nodes does.
-func (s *Standing) noteBlocked(ctx context.Context, q state.Querier, settings Settings, node, column string, f *agentv1.StoreFacts) error {
+func (s *SignerStatus) noteBlocked(ctx context.Context, q state.Querier, settings Settings, node, column string, f *agentv1.StoreFacts) error {
 	if !settings.DNSOnly {
 		return nil
 	}
@@ -99,7 +99,7 @@ func (s *Standing) noteBlocked(ctx context.Context, q state.Querier, settings Se
 	return nil
 }
 
-// ReadBlocked returns Standing.Blocked. It reads no store if the signer asks for nothing that a node can lack.
+// ReadBlocked returns SignerStatus.Blocked. It reads no store if the signer asks for nothing that a node can lack.
 func ReadBlocked(ctx context.Context, q state.Querier, cluster string) ([]Blocked, error) {
 	choice, err := ReadChoice(ctx, q, cluster)
 	if err != nil || choice.Authority == "" {
@@ -113,12 +113,12 @@ func ReadBlocked(ctx context.Context, q state.Querier, cluster string) ([]Blocke
 		return nil, nil
 	}
 
-	s, err := ReadStanding(ctx, q, cluster)
+	s, err := ReadSignerStatus(ctx, q, cluster)
 	return s.Blocked, err
 }
 
-// ReadStanding reads the standing of a cluster.
-func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Standing, err error) {
+// ReadSignerStatus reads the standing of a cluster.
+func ReadSignerStatus(ctx context.Context, q state.Querier, cluster string) (s SignerStatus, err error) {
 	if s.Choice, err = ReadChoice(ctx, q, cluster); err != nil {
 		return s, err
 	}
@@ -130,7 +130,7 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 		return s, err
 	}
 
-	stores, err := readStandingStores(ctx, q, cluster)
+	stores, err := readOrderedStores(ctx, q, cluster)
 	if err != nil {
 		return s, fmt.Errorf("read the stores of %s: %w", cluster, err)
 	}
@@ -183,8 +183,8 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 	return s, err
 }
 
-// standingStore is a store, its node's names, and the order whose certificate it holds.
-type standingStore struct {
+// orderedStore is a store, its node's names, and the order whose certificate it holds.
+type orderedStore struct {
 	node, names            string
 	authority, chain, weak string
 	proven                 []byte
@@ -193,8 +193,8 @@ type standingStore struct {
 	cutAt                  time.Time // the end of the order's chain, if a CA sets it
 }
 
-func readStandingStores(ctx context.Context, q state.Querier, cluster string) ([]standingStore, error) {
-	return state.Collect(ctx, q, func(r state.Scanner) (x standingStore, _ error) {
+func readOrderedStores(ctx context.Context, q state.Querier, cluster string) ([]orderedStore, error) {
+	return state.Collect(ctx, q, func(r state.Scanner) (x orderedStore, _ error) {
 		return x, r.Scan(&x.node, &x.names, state.Proto(&x.facts), &x.proven, &x.authority, &x.chain, &x.weak, &x.isManaged, &x.isSeparate,
 			state.Millis(&x.cutAt))
 	}, `SELECT s.node, coalesce((SELECT names FROM nodes WHERE name = s.node), ''), coalesce(s.facts, x''), s.proven_sha256,

@@ -83,7 +83,7 @@ func EncodeHealth(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) (err err
 
 // ReportHealth stores a node's health report if it has changed. An identical report keeps the earlier timestamp. ownLook is the
 // newest request that went to this node without the whole ring, or 0.
-func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported, ownLook uint64) error {
+func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported, ownSeq uint64) error {
 	if len(c.Health) == 0 {
 		return nil
 	}
@@ -105,7 +105,7 @@ func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported, ownLoo
 	if asked > 0 && h.Look >= asked {
 		a.Touch(state.Signalled, HealthSignal)
 	}
-	asked = max(asked, ownLook)
+	asked = max(asked, ownSeq)
 	_, err = a.Exec(`INSERT INTO ring_health (node, cluster, incarnation, look, health, seen_ms) VALUES (?,?,?,?,?,?) ON CONFLICT (node) DO UPDATE SET
 		cluster = excluded.cluster, incarnation = excluded.incarnation, look = excluded.look, health = excluded.health, seen_ms = excluded.seen_ms`,
 		n.Node, n.Cluster, n.Incarnation, min(h.Look, asked), c.Health, a.Now.UnixMilli())
@@ -130,9 +130,9 @@ func HasReport(ctx context.Context, q state.Querier, node string, c *clusterv1.A
 }
 
 // LastHealthRequest returns the number of a cluster's newest health request, or 0 if there is none.
-func LastHealthRequest(ctx context.Context, q state.Querier, cluster string) (look uint64, err error) {
-	_, err = state.Found(q.QueryRowContext(ctx, `SELECT look FROM ring_looks WHERE cluster = ?`, cluster).Scan(&look))
-	return look, err
+func LastHealthRequest(ctx context.Context, q state.Querier, cluster string) (seq uint64, err error) {
+	_, err = state.Found(q.QueryRowContext(ctx, `SELECT look FROM ring_looks WHERE cluster = ?`, cluster).Scan(&seq))
+	return seq, err
 }
 
 // HealthRequestInterval is the minimum time between the health requests of an operation that waits for the ring. Without a request,
@@ -164,7 +164,7 @@ const HealthSignal = "signals/looks"
 
 // RequestHealth records a health request for a cluster. Answers to this request, or to a later one, carry at least the returned
 // number.
-func RequestHealth(a *state.Apply, cluster string) (look uint64, err error) {
+func RequestHealth(a *state.Apply, cluster string) (seq uint64, err error) {
 	_, err = a.Exec(`INSERT INTO ring_looks (cluster, look, actor, asked_ms) VALUES (?,?,?,?) ON CONFLICT (cluster) DO UPDATE SET
 		look = excluded.look, actor = excluded.actor, asked_ms = excluded.asked_ms`, cluster, a.Index, a.Envelope.GetActor(),
 		a.Now.UnixMilli())
@@ -174,7 +174,7 @@ func RequestHealth(a *state.Apply, cluster string) (look uint64, err error) {
 // healthReport is a node's latest health report.
 type healthReport struct {
 	node string
-	look uint64
+	seq  uint64
 	seen time.Time
 	// counts is true if the report is evidence: it is from the current incarnation, the agent is active and connected, and
 	// Cassandra is running.
@@ -192,7 +192,7 @@ func readHealthReports(ctx context.Context, q state.Querier, first, last string)
 	return state.Collect(ctx, q, func(r state.Scanner) (t healthReport, err error) {
 		var body []byte
 		var seen int64
-		if err := r.Scan(&t.node, &t.look, &body, &seen, &t.counts); err != nil {
+		if err := r.Scan(&t.node, &t.seq, &body, &seen, &t.counts); err != nil {
 			return t, err
 		}
 		t.seen, t.facts = state.Time(seen), &agentv1.HealthFacts{}

@@ -33,19 +33,19 @@ func knownNodes(nodes string) (out []enrolledNode) {
 	return out
 }
 
-// pictured returns the picture of racks, as in placed, in which each member is a node.
-func pictured(racks string, keyspaces ...topology.Keyspace) Picture {
+// topologyd returns the topology of racks, as in placed, in which each member is a node.
+func pictured(racks string, keyspaces ...topology.Keyspace) Topology {
 	r := newRoster(groupViews(viewsOf("a", placed(racks))), knownNodes(strings.NewReplacer(" ", "", "|", "").Replace(racks)))
-	p := Picture{Ring: r.ring, roster: r}
+	p := Topology{Ring: r.ring, roster: r}
 	p.Keyspaces = keyspaces
 	return p
 }
 
 // nodes returns these nodes with their places in the ring.
-func (p Picture) nodes(names string) (out []Node) {
+func (p Topology) nodes(names string) (out []Placement) {
 	for _, n := range []byte(names) {
 		at, _ := p.PlaceOf(nameOf(n))
-		out = append(out, Node{nameOf(n), at})
+		out = append(out, Placement{nameOf(n), at})
 	}
 	return out
 }
@@ -84,7 +84,7 @@ func TestViewsThatDisagreeMakeTheRingUnknown(t *testing.T) {
 
 func TestANodeIsACoordinatorOnlyIfEachMemberIsAnotherNode(t *testing.T) {
 	isCoordinator := func(node byte, views []View, known string) bool {
-		return Picture{roster: newRoster(groupViews(views), knownNodes(known))}.IsCoordinator(nameOf(node))
+		return Topology{roster: newRoster(groupViews(views), knownNodes(known))}.IsCoordinator(nameOf(node))
 	}
 	views := viewsOf("a", placed("a b"))
 
@@ -124,7 +124,7 @@ func TestThePictureHasEachRecentVersionOfAKeyspace(t *testing.T) {
 		{"only a summary", reports{old}, "[]", "", "over CQL"},
 		{"no login", reports{silent}, "[]", "", "over CQL"},
 	} {
-		var p Picture
+		var p Topology
 		p.addKeyspaces(testCluster, c.reports, reportTime)
 
 		var names []string
@@ -139,22 +139,22 @@ func TestThePictureHasEachRecentVersionOfAKeyspace(t *testing.T) {
 
 func TestARackMayGoAtOnceOnlyIfTheRingCanLoseIt(t *testing.T) {
 	three, two := pictured("ab cd ef", replicated("shop", 3)), pictured("ab cd", replicated("shop", 3))
-	misplaced := []Node{{nameOf('a'), topology.Place{Datacenter: "dc0", Rack: "r1"}}}
-	coordinator := []Node{{nameOf('z'), misplaced[0].Place}}
+	misplaced := []Placement{{nameOf('a'), topology.Place{Datacenter: "dc0", Rack: "r1"}}}
+	coordinator := []Placement{{nameOf('z'), misplaced[0].Place}}
 
 	for _, c := range []struct {
-		name    string
-		picture Picture
-		nodes   []Node
-		want    bool
+		name     string
+		topology Topology
+		nodes    []Placement
+		want     bool
 	}{
 		{"three racks", three, three.nodes("abcdef"), true},
 		{"two racks", two, two.nodes("abcd"), false},
 		{"an agent names another rack", three, misplaced, false},
 		{"a coordinator does", three, coordinator, true},
 	} {
-		expect(t, c.name+": by rack", c.picture.WhyOneByOne(c.nodes) == "", c.want)
-		expect(t, c.name+": three racks", c.picture.HasThreeRacks(c.nodes), c.want)
+		expect(t, c.name+": by rack", c.topology.WhyOneByOne(c.nodes) == "", c.want)
+		expect(t, c.name+": three racks", c.topology.HasThreeRacks(c.nodes), c.want)
 	}
 
 	expect(t, "three replicas of the roles", pictured("ab cd ef", replicated(topology.AuthKeyspace, 3)).RackHoldsLogins(), false)
@@ -163,11 +163,11 @@ func TestARackMayGoAtOnceOnlyIfTheRingCanLoseIt(t *testing.T) {
 }
 
 func TestKeyspacesAreLackingUnlessAListHasThem(t *testing.T) {
-	expect(t, "nothing", Picture{}.LacksKeyspaces(), true)
+	expect(t, "nothing", Topology{}.LacksKeyspaces(), true)
 	expect(t, "a list", pictured("a", replicated("shop", 1)).LacksKeyspaces(), false)
 }
 
-func blockersIn(p Picture, restart Restart, missing []Node) string {
+func blockersIn(p Topology, restart Restart, missing []Placement) string {
 	blockers := p.Blockers(restart, missing)
 	maps.DeleteFunc(blockers, func(_ string, blocks bool) bool { return !blocks })
 	return letters(slices.Sorted(maps.Keys(blockers)))
@@ -201,7 +201,7 @@ func TestWhichMissingNodesHoldARestart(t *testing.T) {
 }
 
 func TestThePlanNamesEachKeyspaceThatARestartCanFail(t *testing.T) {
-	outages := func(p Picture, nodes string) string {
+	outages := func(p Topology, nodes string) string {
 		return strings.Join(p.DataOutages(namesOf(p.nodes(nodes))), "\n")
 	}
 
@@ -249,7 +249,7 @@ func TestOnlyAWholeListGivesTheNamesOfAllKeyspaces(t *testing.T) {
 		first, second := keyspaceReport(0, 3, "logs"), keyspaceReport(0, 3, "shop")
 		first.facts.Keyspaces.Groups[0].Unnamed = unnamed
 
-		var p Picture
+		var p Topology
 		p.addKeyspaces(testCluster, []healthReport{first, second}, reportTime)
 		return len(p.Names)
 	}

@@ -23,8 +23,8 @@ const (
 	maxObstacle = 290
 )
 
-// doorFacts says which of the protections that not every node can have are on, and why CSM cannot turn one on.
-func (n *Node) doorFacts() *agentv1.DoorFacts {
+// protectionFacts says which of the protections that not every node can have are on, and why CSM cannot turn one on.
+func (n *Node) protectionFacts() *agentv1.DoorFacts {
 	inst := n.inst
 	if inst == nil {
 		return nil

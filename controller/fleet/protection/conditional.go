@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Doors are the protections that not every node can have. A secured cluster may lack them, so CSM names each one that is open.
-var Doors = nodeconfig.ProtectionNames(func(p *nodeconfig.Protection) bool { return p.IsDoor })
+// Conditional are the protections that not every node can have. A secured cluster may lack them, so CSM names each one that is open.
+var Conditional = nodeconfig.ProtectionNames(func(p *nodeconfig.Protection) bool { return p.IsConditional })
 
 // OpenDoor is such a protection that running nodes lack, or a port that is open or unknown.
 type OpenDoor struct {
@@ -29,8 +29,8 @@ type KeyExchange struct {
 	CQL       string `json:"cql,omitempty" example:"X25519MLKEM768" doc:"absent if unknown or without TLS"`
 }
 
-// door returns nil if the agent has not reported that door.
-func (n Node) door(name string) *agentv1.Door {
+// reported returns nil if the agent has not reported that protection.
+func (n Report) reported(name string) *agentv1.Door {
 	for _, d := range n.Facts.GetDoors().GetDoors() {
 		if d.Name == name {
 			return d
@@ -40,28 +40,28 @@ func (n Node) door(name string) *agentv1.Door {
 }
 
 // cannotBeHybrid reports whether the node chose a classical key exchange, and CSM's line in cassandra-env.sh cannot change that.
-func (n Node) cannotBeHybrid() bool {
+func (n Report) cannotBeHybrid() bool {
 	group := n.Facts.GetDoors().GetCqlGroup()
 	isClassical := n.Running && group != "" && !nodeconfig.ResistsQuantum(group)
-	return isClassical && n.door(nodeconfig.PostQuantum).GetObstacle() != ""
+	return isClassical && n.reported(nodeconfig.PostQuantum).GetObstacle() != ""
 }
 
 // whyLineFails says why CSM's line cannot bring back a lost post-quantum key exchange, or returns "".
-func (n Node) whyLineFails() string {
-	why := n.door(nodeconfig.PostQuantum).GetObstacle()
+func (n Report) whyLineFails() string {
+	why := n.reported(nodeconfig.PostQuantum).GetObstacle()
 	if s := n.running(); s != nil && s.JVM.PostQuantum {
 		return cmp.Or(why, "it runs with CSM's option, so check that it has loaded BoringSSL (docs/guides/doors.md#key-exchange)")
 	}
 	return why
 }
 
-// Obstacle says why CSM cannot close a door on all nodes, or returns "".
+// Obstacle says why CSM cannot turn a protection on for all nodes, or returns "".
 func (c Cluster) Obstacle(name string) string {
 	// An agent reads the options and libraries of the JVM from its process, so a stopped node is taken to be like the others.
-	needsProcess := name != nodeconfig.NodesOnly && slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Running })
+	needsProcess := name != nodeconfig.NodesOnly && slices.ContainsFunc(c.Nodes, func(n Report) bool { return n.Running })
 
 	for _, n := range c.Nodes {
-		if d := n.door(name); d == nil {
+		if d := n.reported(name); d == nil {
 			return "the agent of " + n.id() + " has not read cassandra.yaml; see `csm node get " + resource.Short(n.Name) + "`"
 		} else if d.Obstacle != "" && (n.Running || !needsProcess) {
 			return "on " + n.id() + ", " + d.Obstacle
@@ -71,8 +71,8 @@ func (c Cluster) Obstacle(name string) string {
 }
 
 // IsAdopting reports whether a node serves a certificate of another CA, or keeps one for the way back. It then cannot get the peer CA.
-func IsAdopting(n storeupdate.Standing) bool {
-	return slices.ContainsFunc(n.Stores, func(s storeupdate.StoreStanding) bool { return s.Theirs || s.Kept })
+func IsAdopting(n storeupdate.NodeStatus) bool {
+	return slices.ContainsFunc(n.Stores, func(s storeupdate.StoreStatus) bool { return s.Theirs || s.Kept })
 }
 
 // JMXClients returns the addresses that use JMX from other hosts without a login.
@@ -84,15 +84,15 @@ func (c Cluster) JMXClients() (all []string) {
 	return slices.Compact(all)
 }
 
-// OpenDoors returns the doors that are not known to be closed on every running node, and the ports that are open or unknown.
+// OpenDoors returns the conditional protections that are not known to hold on every running node, and the ports that are open or unknown.
 func (c Cluster) OpenDoors() []OpenDoor {
 	out := []OpenDoor{}
 	for _, r := range rules {
-		open := slices.DeleteFunc(slices.Clone(c.Nodes), func(n Node) bool {
+		open := slices.DeleteFunc(slices.Clone(c.Nodes), func(n Report) bool {
 			has, _ := n.has(r.Name)
 			return has || !n.Running
 		})
-		if len(open) == 0 || !r.IsDoor {
+		if len(open) == 0 || !r.IsConditional {
 			continue
 		}
 
@@ -102,7 +102,7 @@ func (c Cluster) OpenDoors() []OpenDoor {
 		}
 
 		d := OpenDoor{r.Name, open[0].id() + " " + r.Loss, cmp.Or(c.Obstacle(r.Name), "run `"+command+"`")}
-		if open[0].door(r.Name) == nil {
+		if open[0].reported(r.Name) == nil {
 			d.Message = "CSM cannot tell whether " + d.Message
 		}
 		if len(open) > 1 {
@@ -113,7 +113,7 @@ func (c Cluster) OpenDoors() []OpenDoor {
 		}
 		out = append(out, d)
 	}
-	return append(out, c.portDoors()...)
+	return append(out, c.openPorts()...)
 }
 
 func (c Cluster) keyExchanges() []KeyExchange {
