@@ -16,8 +16,10 @@ var (
 	codeSpan  = regexp.MustCompile("`([^`]+)`")
 )
 
-func TestAReadmeListsOnlyFilesThatExist(t *testing.T) {
-	var readmes []string
+// allReadmes returns the text of each README by its path.
+func allReadmes(t *testing.T) map[string]string {
+	t.Helper()
+	readmes := map[string]string{}
 	err := filepath.WalkDir("../../..", func(path string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -25,20 +27,29 @@ func TestAReadmeListsOnlyFilesThatExist(t *testing.T) {
 		case entry.IsDir() && slices.Contains([]string{".git", "build", "node_modules"}, entry.Name()):
 			return fs.SkipDir
 		case entry.Name() == "README.md":
-			readmes = append(readmes, path)
+			text, err := os.ReadFile(path)
+			readmes[path] = string(text)
+			return err
 		}
 		return nil
 	})
 	if err != nil || len(readmes) == 0 {
 		t.Fatalf("found no README: %v", err)
 	}
+	return readmes
+}
 
-	for _, readme := range readmes {
-		text, err := os.ReadFile(readme)
-		if err != nil {
-			t.Fatal(err)
+func TestEachLinkOfAReadmeLeadsSomewhere(t *testing.T) {
+	for readme, text := range allReadmes(t) {
+		for _, link := range brokenLinks(readme, text) {
+			t.Errorf("%s links to %s, which does not exist", readme, link)
 		}
-		cells := strings.Join(firstCell.FindAllString(fileTable.FindString(string(text)), -1), "")
+	}
+}
+
+func TestAReadmeListsOnlyFilesThatExist(t *testing.T) {
+	for readme, text := range allReadmes(t) {
+		cells := strings.Join(firstCell.FindAllString(fileTable.FindString(text), -1), "")
 		for _, name := range codeSpan.FindAllStringSubmatch(cells, -1) {
 			if found, _ := filepath.Glob(filepath.Join(filepath.Dir(readme), name[1])); len(found) == 0 {
 				t.Errorf("%s lists %s, which does not exist", readme, name[1])

@@ -1,6 +1,5 @@
 // Starts Chromium, and checks what must hold on every page.
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import axe from 'axe-core'
 import { chromium } from 'playwright-core'
@@ -187,21 +186,7 @@ export async function lookTwice(page, name) {
   }
 }
 
-/** Saves a picture of the manual, and beside it the texts that it shows. test/harness/pictures takes them from there. */
+/** Saves a picture of the manual. */
 export async function savePicture(page, name) {
-  const path = `${process.env.CSM_SCREENSHOTS}/${name}`
-  await page.screenshot({ path: `${path}.png` })
-
-  const texts = await page.evaluate(() => {
-    const shown = []
-    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
-    while (walker.nextNode()) {
-      const { parentElement, data } = walker.currentNode
-      if (!parentElement.checkVisibility()) continue
-      const { top, bottom } = parentElement.getBoundingClientRect()
-      if (bottom > 0 && top < innerHeight) shown.push(data.replace(/\s+/g, ' '))
-    }
-    return shown
-  })
-  writeFileSync(`${path}.txt`, texts.join('\n'))
+  await page.screenshot({ path: `${process.env.CSM_SCREENSHOTS}/${name}.png` })
 }

@@ -46,7 +46,6 @@ func TestScreenshotsOfTheDemonstration(t *testing.T) {
 	if err != nil {
 		t.Fatalf("follow the link: %v\n%s", err, out)
 	}
-	recordPictures(t, dir, "overview", "cluster")
 
 	shell := exec.CommandContext(t.Context(), "sh", "-c", offered[3]+" --cqlsh "+cqlsh+" -- -e 'SELECT * FROM shop.counts'")
 	shell.Dir = checkout

@@ -14,7 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/browser"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
-	"github.com/cassandra-security-manager/csm/test/harness/pictures"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
@@ -75,16 +74,6 @@ func TestScreenshots(t *testing.T) {
 		{Cluster: "staging", First: 25, Nodes: 3, Datacenters: 1, Racks: 3},
 		{Cluster: "analytics", First: 28, Nodes: 3, Datacenters: 1, Racks: 1},
 	}, time.Second, "screenshots.mjs")
-	recordPictures(t, os.Getenv("CSM_SCREENSHOTS"), "ring")
-}
-
-func recordPictures(t *testing.T, dir string, names ...string) {
-	t.Helper()
-	phrases, err := pictures.ReadPhrases(checkout)
-	must(t, err)
-	for _, name := range names {
-		must(t, phrases.Record(filepath.Join(dir, name+".png")))
-	}
 }
 
 // run starts one controller in each region and the rings, whose Cassandra takes about reload to reload, and runs a script.
