@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // accountsOf returns the users with a permanent ID, the last used one first. A state may hold one for each former name.
@@ -192,8 +192,5 @@ func missingFrom(sorted, groups []string) string {
 		_, found := slices.BinarySearch(sorted, g)
 		return found
 	})
-	if len(missing) > named {
-		missing = append(missing[:named], fmt.Sprintf("and %d more", len(missing)-named))
-	}
-	return strings.Join(missing, "; ")
+	return strings.Join(few.Lines(missing, named), "; ")
 }

@@ -11,7 +11,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
+
+// shownItems is how many items of a list a message names.
+const shownItems = 5
 
 // How clients log in to a ring.
 const (
@@ -137,7 +141,7 @@ func judge(nodes []nodeSettings) (c Capabilities, err error) {
 		c.Warnings = append(c.Warnings, "a node can miss a revocation; set auth_write_consistency_level to EACH_QUORUM on "+firstFew(weak))
 	}
 	if c.Login != LoginNone {
-		c.OneReplicaReaders = few(oneReplicaReaders(nodes))
+		c.OneReplicaReaders = few.Items(oneReplicaReaders(nodes), shownItems)
 	}
 	if c.EndsWithin > slowCaches {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("access ends up to %s late; lower roles_validity and permissions_validity", c.EndsWithin))
@@ -149,13 +153,4 @@ func judge(nodes []nodeSettings) (c Capabilities, err error) {
 }
 
 // firstFew joins the first few items of a list.
-func firstFew(items []string) string { return strings.Join(few(items), ", ") }
-
-// few returns the first few items of a list, and then the number of the others.
-func few(items []string) []string {
-	const shown = 5
-	if len(items) > shown {
-		items = append(slices.Clone(items[:shown]), fmt.Sprintf("%d more", len(items)-shown))
-	}
-	return items
-}
+func firstFew(items []string) string { return strings.Join(few.Items(items, shownItems), ", ") }

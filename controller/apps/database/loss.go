@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // describeLosses returns one line for each login that loses access.
@@ -22,9 +23,9 @@ func describeLosses(losses []roles.Loss, recorded []Role) (lines []string) {
 		}
 	}
 	for _, l := range losses {
-		lines = append(lines, fmt.Sprintf("the login %q%s loses %s", l.Login, holders[l.Login], strings.Join(few(l.What), "; ")))
+		lines = append(lines, fmt.Sprintf("the login %q%s loses %s", l.Login, holders[l.Login], strings.Join(few.Items(l.What, shownItems), "; ")))
 		if len(l.Kept) > 0 {
-			lines[len(lines)-1] += ". As their creator, it keeps " + strings.Join(few(l.Kept), "; ")
+			lines[len(lines)-1] += ". As their creator, it keeps " + strings.Join(few.Items(l.Kept, shownItems), "; ")
 		}
 	}
 	return lines

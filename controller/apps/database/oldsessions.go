@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // Cassandra checks a password only at the login. So after a change, the leader lists the role's sessions on each node, the node's
@@ -98,7 +99,7 @@ func (s *Service) EndSessions(ctx context.Context, cluster string, names []strin
 		return err
 	}
 
-	event := eventEndSessions.On(Name(cluster)).With("roles", strings.Join(few(names), " "))
+	event := eventEndSessions.On(Name(cluster)).With("roles", strings.Join(few.Items(names, shownItems), " "))
 	event.Actor = actor
 	s.Events.Record(ctx, event)
 	return nil

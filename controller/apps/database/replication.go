@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 var (
@@ -124,7 +125,7 @@ func judgeReplication(l replicas.Layout, localReads bool) (w Weakness) {
 
 	switch failures := l.Failures(localReads); {
 	case len(failures) > 0:
-		w.Message, w.Broken = strings.Join(few(failures), "; "), true
+		w.Message, w.Broken = strings.Join(few.Items(failures, shownItems), "; "), true
 	case len(l.Joining) > 0:
 		w.Message, w.Joining = "logins in the new data centre "+firstFew(l.Joining)+" will fail until system_auth has a replica there", true
 		w.Remedy = strings.TrimPrefix(w.Remedy+"; once its first node is in the ring, `csm db check` shows the statements that add it", "; ")

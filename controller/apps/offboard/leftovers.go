@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // Release 1.2 left these behind. An upgrade must not cut off what may still be in use, so a person ends them.
@@ -112,7 +113,7 @@ func describeOrphans(cluster string, all []orphan) health.Condition {
 		labels = append(labels, o.label)
 	}
 
-	c := accessOrphaned.On(cluster, "a deleted application can still get in with %s", firstFew(labels))
+	c := accessOrphaned.On(cluster, "a deleted application can still get in with %s", few.Join(labels, shownItems))
 	c.Affected = len(all)
 	return c.Fix("end each, the first with {}; its plan names who still uses it", all[0].command).Via(all[0].action)
 }
@@ -172,11 +173,11 @@ func (s Service) workingAccounts(ctx context.Context, q state.Querier, subject s
 func describeHalfEnded(subject string, working []string) health.Condition {
 	const message = "%s has ended, but the same person still has %s"
 	if id := username.IDOfSubject(subject); id != "" {
-		return personHalfEnded.On(login.UserPrefix+id, message, subject, firstFew(working)).
+		return personHalfEnded.On(login.UserPrefix+id, message, subject, few.Join(working, shownItems)).
 			Fix("run {}; if the person stays, add --only-this-account", "csm user disable "+login.UserPrefix+id)
 	}
 
 	name := strings.TrimPrefix(subject, "certificate:")
-	return personHalfEnded.On(resource.Admin(name), message, subject, firstFew(working)).
+	return personHalfEnded.On(resource.Admin(name), message, subject, few.Join(working, shownItems)).
 		Do("run `csm-controller admin revoke " + name + " --reason ...` on a controller; if the person stays, give her a new certificate there")
 }

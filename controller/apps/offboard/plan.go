@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
@@ -12,7 +11,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
+
+// shownItems is how many items of a list a message names.
+const shownItems = 4
 
 // maxClusters keeps a plan on one screen. Those with open connections come first.
 const maxClusters = 6
@@ -100,16 +103,7 @@ func (c clusterAccess) describe(open database.OpenSessions) (lines []string) {
 	}
 
 	if len(ending) > 0 {
-		lines = slices.Insert(lines, 0, fmt.Sprintf("%s: ends %s, with %s", id, firstFew(ending), open.Describe(c.endingRoles()...)))
+		lines = slices.Insert(lines, 0, fmt.Sprintf("%s: ends %s, with %s", id, few.Join(ending, shownItems), open.Describe(c.endingRoles()...)))
 	}
 	return lines
-}
-
-// firstFew joins the first few items of a list.
-func firstFew(items []string) string {
-	const shown = 4
-	if more := len(items) - shown; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], ", "), more)
-	}
-	return strings.Join(items, ", ")
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // The audit events that show who got a secret. The log has them also for what happened under an earlier release.
@@ -182,7 +183,8 @@ func (s Service) passwordsSeen(ctx context.Context, accounts []string) (seen []p
 		for _, role := range known {
 			command += " --role " + shell.Join(role)
 		}
-		seen = append(seen, person.SeenSecret{Resource: c.Cluster, Label: "the passwords of " + firstFew(known) + " in " + id, Command: command})
+		seen = append(seen, person.SeenSecret{Resource: c.Cluster, Label: "the passwords of " + few.Join(known, shownItems) + " in " + id,
+			Command: command})
 	}
 	return seen, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // readWithin bounds the wait for a ring. Its roles are then unknown.
@@ -73,13 +74,10 @@ func (s Service) addOpenings(ctx context.Context, cluster string, c *rights.Clus
 func describeNodes(names []string) string {
 	const shown = 5
 	var ids []string
-	for _, name := range names[:min(len(names), shown)] {
+	for _, name := range names {
 		ids = append(ids, resource.Last(name))
 	}
-	if len(names) > shown {
-		ids = append(ids, fmt.Sprintf("%d more", len(names)-shown))
-	}
-	return strings.Join(ids, ", ")
+	return strings.Join(few.Items(ids, shown), ", ")
 }
 
 func (s Service) readLogins(ctx context.Context, cluster string, seen database.Reading) (map[string]rights.Login, error) {

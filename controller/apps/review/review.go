@@ -3,8 +3,6 @@ package review
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -17,6 +15,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // Bundles reads and revokes bundles by their full names. The number 0 stands for all versions.
@@ -96,13 +95,7 @@ func logins(ring *roles.Ring, holders database.Holders, uses map[string]time.Tim
 }
 
 // bounded keeps an item within the size of a command, and says so.
-func bounded(list []string) []string {
-	const shown = 40
-	if len(list) > shown {
-		return append(slices.Clone(list[:shown]), fmt.Sprintf("and %d more", len(list)-shown))
-	}
-	return list
-}
+func bounded(list []string) []string { return few.Lines(list, 40) }
 
 // Decide keeps or revokes one login. The caller has checked that the subject may decide. Repeating the call is safe.
 func (s Service) Decide(ctx context.Context, name string, item Login, decision, comment, subject, actor string) error {

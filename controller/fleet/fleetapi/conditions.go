@@ -2,11 +2,11 @@ package fleetapi
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 var stateRolledBack = health.Define(health.Kind{Type: "state-rolled-back", Scope: health.System,
@@ -24,10 +24,7 @@ func (d Deps) conditions(context.Context) ([]health.Condition, error) {
 	for _, node := range nodes[:min(len(nodes), 3)] {
 		names = append(names, resource.Short(node))
 	}
-	list := strings.Join(names, ", ")
-	if more := len(nodes) - len(names); more > 0 {
-		list += fmt.Sprintf(" and %d more", more)
-	}
+	list := strings.Join(names, ", ") + few.AndMore(len(nodes)-len(names))
 	return []health.Condition{stateRolledBack.On("system",
 		"the state of the controllers went back, as after a disk snapshot was restored. Later changes are lost, "+
 			"revocations included. Agents that have seen a later state are refused and renew nothing (%s)", list).

@@ -3,7 +3,6 @@ package inventorycli
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 func placeOf(u api.InventoryUse) string {
@@ -93,9 +93,7 @@ func table(s *cli.Session, all []api.InventoryItem) *term.Table {
 		if len(i.Uses) > 0 {
 			where = placeOf(i.Uses[0])
 		}
-		if i.UseCount > 1 {
-			where += fmt.Sprintf(" and %d more", i.UseCount-1)
-		}
+		where += few.AndMore(i.UseCount - 1)
 		t.Add(cli.Finger(i.SHA256), cmp.Or(i.Subject, cli.NamesCell(i.DNS, i.IPs, i.URIs)), s.Ago(i.NotAfter), statusOf(i), ownerOf(i),
 			where, s.Ago(i.Since), i.Issuer)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 const (
@@ -133,7 +134,7 @@ func (r *Report) noteUnexamined() {
 		r.addUnknown("other nodes", cmp.Or(c.whyNoPeers, noSession))
 	}
 	if len(c.Skipped) > 0 {
-		r.addUnknown("other nodes", "--no-peers leaves out "+Few(c.Skipped, shownNodes))
+		r.addUnknown("other nodes", "--no-peers leaves out "+few.Join(c.Skipped, shownNodes))
 	}
 	if c.datacenters == nil || c.AuthReplication == nil {
 		r.addUnknown("replication of roles", cmp.Or(c.whyNoPeers, noSession, "system_schema.keyspaces cannot be read"))
@@ -152,7 +153,7 @@ func (r *Report) noteUnexamined() {
 			r.addUnknown("audit log", "it is on in the settings, but `nodetool disableauditlog` leaves no trace there")
 		}
 		if others := c.unexamined(n.otherAddresses); len(others) > 0 {
-			r.addUnknown("other addresses", n.cql.Host+" also stands for "+Few(others, shownNodes)+"; give each as a host")
+			r.addUnknown("other addresses", n.cql.Host+" also stands for "+few.Join(others, shownNodes)+"; give each as a host")
 		}
 	}
 }
@@ -176,7 +177,7 @@ func (c *Cluster) nodeObstacles() []string {
 
 	lines := []string{}
 	for _, g := range byText {
-		lines = append(lines, Few(g.members, shownNodes)+": "+g.key)
+		lines = append(lines, few.Join(g.members, shownNodes)+": "+g.key)
 	}
 	return lines
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/replicas"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // Problem is one cause, with everything that follows from it.
@@ -102,7 +103,7 @@ func newProblem(failures []failure) *Problem {
 			text = "port " + strings.Join(numbers, ", ") + ": " + text
 		}
 		if len(g.members) < len(p.Nodes) {
-			text += " (" + Few(g.members, shownNodes) + ")"
+			text += " (" + few.Join(g.members, shownNodes) + ")"
 		}
 		p.Evidence = append(p.Evidence, text)
 	}
@@ -142,7 +143,7 @@ func (c *Cluster) replicationProblems() []*Problem {
 	case len(failures) > 0:
 		p.Title, p.Evidence = "The replicas of the roles do not match the data centres", failures
 	case len(shortages) > 0:
-		p.Evidence = []string{"system_auth has too few replicas: " + Few(shortages, 5)}
+		p.Evidence = []string{"system_auth has too few replicas: " + few.Join(shortages, 5)}
 	default:
 		return nil
 	}
@@ -180,10 +181,10 @@ func (c *Cluster) differences() []*Problem {
 			most := byValue[0]
 			odd, others := g.members, count(len(most.members), "node")
 			if len(most.members) == len(odd) { // without a majority, either side may be the wrong one
-				odd, others = slices.Concat(most.members, odd), Few(most.members, shownNodes)
+				odd, others = slices.Concat(most.members, odd), few.Join(most.members, shownNodes)
 			}
 
-			p.Evidence = append(p.Evidence, fmt.Sprintf("%s is %s on %s, and %s on %s", trait, g.key, Few(g.members, shownNodes), most.key, others))
+			p.Evidence = append(p.Evidence, fmt.Sprintf("%s is %s on %s, and %s on %s", trait, g.key, few.Join(g.members, shownNodes), most.key, others))
 			for _, name := range odd {
 				p.Nodes = appendNew(p.Nodes, name)
 			}

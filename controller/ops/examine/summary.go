@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // shownNodes is how many nodes a line names.
@@ -31,7 +32,7 @@ func (r *Report) Scope() string {
 		}
 	}
 	if len(versions) > 0 {
-		text += " with Cassandra " + Few(versions, 3)
+		text += " with Cassandra " + few.Join(versions, 3)
 	}
 
 	t := r.CIS.Tally
@@ -46,7 +47,7 @@ func (r *Report) Affected(p *Problem, limit int) string {
 	case len(p.Nodes) == all:
 		return "all " + count(all, "node")
 	}
-	return Few(p.Nodes, limit)
+	return few.Join(p.Nodes, limit)
 }
 
 // TLSLines describes the ports that have TLS. Ports that accept the same share a line, with their earliest expiry.
@@ -67,7 +68,7 @@ func (r *Report) TLSLines() (lines []string) {
 	for _, g := range alike.largestFirst() {
 		line := g.key + ", valid until " + expiry[g.key].Format(time.DateOnly)
 		if len(g.members) < len(reached) {
-			line += " (" + Few(g.members, shownNodes) + ")"
+			line += " (" + few.Join(g.members, shownNodes) + ")"
 		}
 		lines = append(lines, line)
 	}
@@ -89,8 +90,8 @@ func (r *Report) CertificateLines() (lines []string) {
 
 	for _, g := range byCertificate {
 		d := described[g.key]
-		names := cmp.Or(Few(slices.Concat(d.DNS, d.IPs), 10), "no names")
-		lines = append(lines, fmt.Sprintf("%s: %s, issued by %s; %s, for %s, valid until %s", Few(g.members, shownNodes), d.Subject, d.Issuer,
+		names := cmp.Or(few.Join(slices.Concat(d.DNS, d.IPs), 10), "no names")
+		lines = append(lines, fmt.Sprintf("%s: %s, issued by %s; %s, for %s, valid until %s", few.Join(g.members, shownNodes), d.Subject, d.Issuer,
 			d.KeyAlgorithm, names, d.NotAfter.Format(time.DateOnly)))
 	}
 	return lines
@@ -107,14 +108,6 @@ func (p Port) describeTLS() string {
 		return "plaintext or " + text
 	}
 	return text
-}
-
-// Few joins the first limit items, and counts the rest.
-func Few(items []string, limit int) string {
-	if len(items) > limit {
-		return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], ", "), len(items)-limit)
-	}
-	return strings.Join(items, ", ")
 }
 
 // count returns a number with its noun, whose plural must end in s.

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // Service reviews and resumes a restored system.
@@ -157,12 +158,7 @@ func (s Service) propose(ctx context.Context, about, actor string, command proto
 // maxNamed limits the names in one line of the report.
 const maxNamed = 8
 
-func listNames(names []string) string {
-	if names = slices.Compact(names); len(names) > maxNamed {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed)
-	}
-	return strings.Join(names, ", ")
-}
+func listNames(names []string) string { return few.Join(slices.Compact(names), maxNamed) }
 
 // appendNamed adds a finding that ends in a list of names, unless the list is empty.
 func appendNamed(list []RestoreFinding, severity, what string, names []string, next string) []RestoreFinding {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // nextKey reports a next key that the node's template forbids, or that some peers could not use. Nothing else catches
@@ -28,6 +29,6 @@ func (j *judge) nextKey() {
 	}
 	j.add(Concern{Severity: Blocker, Code: "peer-needs-rsa",
 		Message: "this node would get an elliptic-curve key, and the cipher_suites of these nodes could not connect to it: " +
-			some(j.ring.rsaOnly),
+			few.Join(j.ring.rsaOnly, shownItems),
 		Remedy: "use the same cipher_suites in server_encryption_options on all nodes, and restart Cassandra on one node at a time"})
 }

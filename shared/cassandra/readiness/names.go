@@ -9,6 +9,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // HostNames are subject alternative names: DNS names in lower case and addresses in canonical form.
@@ -119,7 +120,7 @@ func (j *judge) served(s *agentv1.StoreFacts, leaf *x509.Certificate) (out HostN
 	}
 	if len(unusable) > 0 {
 		j.add(Concern{Severity: Warning, Code: "names-not-keepable", Store: s.Store, Evidence: s.KeystorePath,
-			Message: "the current certificate has names that a node certificate of CSM cannot carry: " + some(unusable),
+			Message: "the current certificate has names that a node certificate of CSM cannot carry: " + few.Join(unusable, shownItems),
 			Remedy: "for a wildcard, list each host name that clients use with `csm node set-names`; " +
 				"for a URI, let clients accept the node's SPIFFE ID"})
 	}

@@ -6,7 +6,12 @@ import (
 	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
+
+// shownItems is how many items of a list a message names.
+const shownItems = 5
 
 // membership reports the state of the node's agent.
 func (j *judge) membership() {
@@ -94,13 +99,5 @@ func (j *judge) clients() {
 	}
 	j.add(Concern{Severity: Warning, Code: "plaintext-clients",
 		Message:  fmt.Sprintf("%d CQL connections are not encrypted; they break when TLS is made mandatory", c.Plaintext),
-		Evidence: some(who), Remedy: "move these clients to TLS before optional: false"})
-}
-
-// some joins the first five items and counts the rest.
-func some(all []string) string {
-	if len(all) > 5 {
-		return strings.Join(all[:5], ", ") + fmt.Sprintf(" and %d more", len(all)-5)
-	}
-	return strings.Join(all, ", ")
+		Evidence: few.Join(who, shownItems), Remedy: "move these clients to TLS before optional: false"})
 }

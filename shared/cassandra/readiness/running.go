@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // running reports what the node's ports accepted from its agent, whatever cassandra.yaml says.
@@ -22,11 +23,11 @@ func (j *judge) running() {
 			accepts("port-plaintext", "plaintext")
 		}
 		if old := slices.DeleteFunc(r.Protocols, func(v string) bool { return v == "TLS 1.2" || v == "TLS 1.3" }); len(old) > 0 {
-			accepts("port-old-protocol", some(old))
+			accepts("port-old-protocol", few.Join(old, shownItems))
 		}
 		if len(r.WeakSuites) > 0 {
 			j.add(Concern{Severity: Warning, Code: "port-weak-suites", Evidence: p.Address + ", " + when,
-				Message: "the " + string(r.Service) + " port accepts " + some(r.WeakSuites),
+				Message: "the " + string(r.Service) + " port accepts " + few.Join(r.WeakSuites, shownItems),
 				Remedy:  "list only TLS 1.3 suites and those with ECDHE and GCM or CHACHA20 in cipher_suites, then restart node by node"})
 		}
 		if r.Problem != "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/scan"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // stores judges each pair of files that Cassandra loads.
@@ -173,7 +174,7 @@ func (j *judge) shared(s *agentv1.StoreFacts, leaf *Found) {
 	if len(others) > 0 {
 		j.add(Concern{Severity: Error, Code: "shared-key", Store: s.Store,
 			Message:  fmt.Sprintf("the same private key serves %d nodes: who takes one host can be each of them", len(others)+1),
-			Evidence: "also on " + some(others),
+			Evidence: "also on " + few.Join(others, shownItems),
 			Remedy:   "give each node a key of its own; with CSM keys are made on the node and never leave it"})
 	}
 	var copies []string
@@ -184,7 +185,7 @@ func (j *judge) shared(s *agentv1.StoreFacts, leaf *Found) {
 	}
 	if len(copies) > 0 {
 		j.add(Concern{Severity: Warning, Code: "key-copied", Store: s.Store,
-			Message: "the private key lies in other files as well", Evidence: some(copies), Remedy: "remove unused copies"})
+			Message: "the private key lies in other files as well", Evidence: few.Join(copies, shownItems), Remedy: "remove unused copies"})
 	}
 }
 
@@ -205,7 +206,7 @@ func (j *judge) trust(s *agentv1.StoreFacts, leaf *Found) {
 		j.add(Concern{Severity: Blocker, Code: "peer-untrusted", Store: s.Store,
 			Message: fmt.Sprintf("the truststore does not hold the CA of %d other nodes: links to them fail when they reconnect",
 				len(refused)),
-			Evidence: some(refused), Remedy: "add their CA to " + s.TruststorePath + " before any restart"})
+			Evidence: few.Join(refused, shownItems), Remedy: "add their CA to " + s.TruststorePath + " before any restart"})
 	}
 	if own := j.ring.leafOf(j.node, s.Store); own != nil && !j.ring.trusts(s, own) {
 		j.add(Concern{Severity: Warning, Code: "own-ca-untrusted", Store: s.Store,
@@ -244,7 +245,7 @@ func (j *judge) acceptsAgents(s *agentv1.StoreFacts, own *Found) {
 	}
 
 	f.Message = "the CQL port asks for client certificates and does not trust those of the nodes' CQL ports, so no agent can verify it"
-	f.Evidence = some(refused)
+	f.Evidence = few.Join(refused, shownItems)
 	f.Remedy = "add their CA, or each self-signed certificate, to " + s.TruststorePath + " and run `nodetool reloadssl`; or " + turnOff
 	j.add(f)
 }
@@ -303,6 +304,6 @@ func (j *judge) otherFiles() {
 	}
 	if len(open) > 0 {
 		j.add(Concern{Severity: Error, Code: "key-readable", Message: "every user of the host may read private keys",
-			Evidence: some(open), Remedy: "chmod 0600, or remove the file if it is unused"})
+			Evidence: few.Join(open, shownItems), Remedy: "chmod 0600, or remove the file if it is unused"})
 	}
 }

@@ -2,9 +2,10 @@ package validation
 
 import (
 	"bytes"
-	"fmt"
 	"net/netip"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // matchesHost says whether a certificate is for a host: a DNS name or an IP address (RFC 9525, 6). The common name of the subject does not
@@ -47,12 +48,8 @@ func (c *Certificate) hostNames() string {
 			out = append(out, n.String())
 		}
 	}
-	const most = 10
-	switch {
-	case len(out) == 0:
+	if len(out) == 0 {
 		return "no host"
-	case len(out) > most:
-		return fmt.Sprintf("%s and %d more", strings.Join(out[:most], ", "), len(out)-most)
 	}
-	return strings.Join(out, ", ")
+	return few.Join(out, 10)
 }

@@ -52,7 +52,7 @@ func TestImportsPointDown(t *testing.T) {
 }
 
 // sharedLayers are the folders of shared/, from the top. Below them is only protocol/.
-var sharedLayers = strings.Fields("cassandra pki cli host config text backoff bounds region resource fault")
+var sharedLayers = strings.Fields("cassandra pki term host config text backoff bounds region resource fault")
 
 // libraryDepth orders what the programs share, from the top. It is -1 for a package of a program.
 func libraryDepth(path string) int {

@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // maxListed limits each list in a plan.
@@ -58,14 +59,7 @@ func (s api) describeStopped(ctx context.Context, parent string, stops func(hold
 			lines = append(lines, "stops: "+h.DescribeRenewal())
 		}
 	}
-	return shorten(lines), err
-}
-
-func shorten(lines []string) []string {
-	if more := len(lines) - maxListed; more > 0 {
-		return append(lines[:maxListed], fmt.Sprintf("and %d more", more))
-	}
-	return lines
+	return few.Lines(lines, maxListed), err
 }
 
 func (s api) describeAllBelow(ctx context.Context, c *rest.Call) ([]string, error) {
@@ -191,7 +185,7 @@ func (s api) describeVersions(ctx context.Context, ended []holder.Version) (line
 		}
 		lines = append(lines, line)
 	}
-	return shorten(lines)
+	return few.Lines(lines, maxListed)
 }
 
 func (s api) describeExposure(ctx context.Context, c *rest.Call, key string, why ledger.Reason, revoked holder.Selection) ([]string, error) {
@@ -229,7 +223,7 @@ func (s api) describeExposure(ctx context.Context, c *rest.Call, key string, why
 	stopped, err := s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool {
 		return slices.Contains(e.Certificates, h.Certificate())
 	})
-	return slices.Concat(s.describeVersions(ctx, ended), shorten(lines), stopped), err
+	return slices.Concat(s.describeVersions(ctx, ended), few.Lines(lines, maxListed), stopped), err
 }
 
 // warnOfChange uses warnings for the changes that csm sends without a plan. A dry run gets them too.

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // describeUpgrade names the access that finalizing ends, because of earlier revocations.
@@ -28,5 +29,5 @@ func (s api) describeUpgrade(ctx context.Context, _ *rest.Call) (lines []string,
 		lines = append(lines, fmt.Sprintf("revokes: version %d of the bundle %s of tenant %s, with its database login: its certificate is revoked",
 			v.Number, resource.Last(v.Bundle), events.TenantOf(v.Bundle)))
 	}
-	return shorten(lines), nil
+	return few.Lines(lines, maxListed), nil
 }

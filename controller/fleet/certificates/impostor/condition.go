@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 var nodeNameIssued = health.Define(health.Kind{Type: "node-name-issued", Scope: health.Cluster, Severity: health.Info,
@@ -31,12 +32,10 @@ func describe(cluster string, all []impostor, isPartial bool) health.Condition {
 	all = append(servers, slices.DeleteFunc(slices.Clone(all), func(i impostor) bool { return i.canServe })...)
 
 	var listed []string
-	for _, i := range all[:min(len(all), maxListed)] {
+	for _, i := range all {
 		listed = append(listed, i.String())
 	}
-	if len(all) > maxListed {
-		listed = append(listed, fmt.Sprintf("and %d more", len(all)-maxListed))
-	}
+	listed = few.Lines(listed, maxListed)
 	if isPartial {
 		listed = append(listed, "there may be more, because "+unread)
 	}

@@ -10,6 +10,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // SplitRemedy gives the CQL port a keystore of its own, without any new certificate. `nodes-only` cannot, because it needs an
@@ -60,10 +61,7 @@ func ReadAdoption(ctx context.Context, q state.Querier, cluster string, now time
 
 // SharedProblem says why the nodes in Shared cannot be adopted.
 func (a Adoption) SharedProblem() string {
-	nodes := resource.Last(a.Shared[0])
-	if more := len(a.Shared) - 1; more > 0 {
-		nodes += fmt.Sprintf(" and %d more", more)
-	}
+	nodes := resource.Last(a.Shared[0]) + few.AndMore(len(a.Shared)-1)
 	return fmt.Sprintf("both ports share a keystore on %s, so clients would get a certificate of CSM, not of %s", nodes,
 		resource.Last(a.Authority))
 }

@@ -12,7 +12,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
+
+// shownItems is how many items of a list a message names.
+const shownItems = 8
 
 // raiseMode is what an operator runs on a node. No controller can do it.
 const raiseMode = "csm-agent mode manage"
@@ -156,15 +160,7 @@ func nodeList(r ring, choose func(api.Node) bool) string {
 			names = append(names, resource.Last(n.Name))
 		}
 	}
-	return shorten(names)
-}
-
-func shorten(names []string) string {
-	const most = 8
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
+	return few.Join(names, shownItems)
 }
 
 // text is the plan for people. csm turns the words of a command into one that works in the caller's shell.
@@ -222,7 +218,7 @@ func group(all []reason) (out []reason) {
 		nodes[x] = append(nodes[x], name)
 	}
 	for i, x := range out {
-		out[i].Node = shorten(slices.Compact(nodes[x]))
+		out[i].Node = few.Join(slices.Compact(nodes[x]), shownItems)
 	}
 	return out
 }

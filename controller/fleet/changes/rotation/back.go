@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // keepLeafException returns the name of the exception that lets a member keep our leaf when a take-over is rolled back.
@@ -113,5 +114,5 @@ func restoreNotes(nodes []storeupdate.NodeStatus) []string {
 			}
 		}
 	}
-	return firstOf(out, 13)
+	return few.Items(out, 13)
 }

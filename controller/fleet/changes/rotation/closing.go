@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // ExceptClosing names the exception by which an operator chooses a rolling restart. CSM then closes no internode
@@ -76,7 +77,7 @@ func (v *View) takeRestarting(links map[string]ring.NodeLinks) (note string, res
 
 	const text = "before the retire, you must restart %s, one at a time. An old connection could hide that a node cannot dial under the new CA, " +
 		"and CSM cannot close it: %s"
-	return fmt.Sprintf(text, strings.Join(firstOf(names, 5), ", "), why), len(names)
+	return fmt.Sprintf(text, strings.Join(few.Items(names, 5), ", "), why), len(names)
 }
 
 func (v View) countUndrained(links map[string]ring.NodeLinks) (n int) {
@@ -202,12 +203,12 @@ func lossNotes(v View, links map[string]ring.NodeLinks) (notes []string) {
 		notes = append(notes, fmt.Sprintf("queries may time out, because connections can only be reset on %s (%s). "+
 			"Resets are one request timeout apart, which protects a quorum of three replicas in one data centre. It does not protect "+
 			"ALL, two replicas, quorums across data centres, range scans, counters, logged batches, or reads without speculative retry",
-			strings.Join(firstOf(resetting, 5), ", "), why))
+			strings.Join(few.Items(resetting, 5), ", "), why))
 	}
 	if len(unknown) > 0 {
 		notes = append(notes, fmt.Sprintf("it is unknown whether connections can be drained on %s. To find out, the agent needs "+
 			"its helper, and a running Cassandra with internode TLS",
-			strings.Join(firstOf(unknown, 5), ", ")))
+			strings.Join(few.Items(unknown, 5), ", ")))
 	}
 	return notes
 }

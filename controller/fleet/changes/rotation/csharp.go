@@ -1,11 +1,11 @@
 package rotation
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // csharpNotes warns of clients whose driver trusts only the first CA of a bundle, so that no file works throughout a change of root.
@@ -29,9 +29,7 @@ func describeCSharp(clients []ring.Client) []string {
 		return nil
 	}
 
-	if more := len(names) - shown; more > 0 {
-		names = append(names[:shown], fmt.Sprintf("and %d more", more))
-	}
+	names = few.Lines(names, shown)
 	return []string{"C# clients: " + strings.Join(names, ", ") + ". WithCloudSecureConnectionBundle trusts only one CA of a bundle, " +
 		"and fails during this rotation. First switch them to the C# code in docs/guides/applications.md"}
 }

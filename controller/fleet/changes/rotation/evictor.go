@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/tenantscope"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 const (
@@ -127,7 +128,7 @@ func listFormer(former []peers.FormerPeer) string {
 	for _, p := range former {
 		names = append(names, fmt.Sprintf("%s (%s)", shortName(p.Node), p.Why))
 	}
-	return strings.Join(firstOf(names, 3), ", ")
+	return strings.Join(few.Items(names, 3), ", ")
 }
 
 // readEvictions returns the clusters that have former peers or an automatic rotation.

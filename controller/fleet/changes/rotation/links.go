@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // exceptLinks names the exception that accepts internode connections from before the new leaves.
@@ -160,7 +161,7 @@ func (d *decider) closeLinks(v View, next Decision) error {
 		d.orderLinkStage(m.Node, next.Stage, ordersFor(m))
 		names = append(names, m.Name)
 	}
-	d.addEvent("%s: %s", stageTitles[next.Stage], strings.Join(firstOf(names, 3), ", "))
+	d.addEvent("%s: %s", stageTitles[next.Stage], strings.Join(few.Items(names, 3), ", "))
 	return nil
 }
 

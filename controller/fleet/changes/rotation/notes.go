@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // whyUnprovable explains why a node's internode port cannot be proved. It is empty if it can, or if the settings are
@@ -42,7 +43,7 @@ func (s *viewLoader) planNotes(v View) ([]string, error) {
 	}
 	if len(h.SingleReplica) > 0 {
 		out = append(out, fmt.Sprintf("keyspaces of one replica: %s: their data cannot be read while its node restarts; a rotation restarts none by itself, but a host that cannot end old connections needs it",
-			strings.Join(firstOf(h.SingleReplica, 5), ", ")))
+			strings.Join(few.Items(h.SingleReplica, 5), ", ")))
 	} else if !slices.ContainsFunc(h.Members, func(m ring.MemberHealth) bool { return m.HealthSeq > 0 || !m.Seen.IsZero() }) {
 		out = append(out, "whether a keyspace has one replica only is not known: no agent has read it over CQL (docs/guides/agent.md)")
 	}
@@ -95,11 +96,4 @@ func (s *viewLoader) stillAsideNotes(v View) (out []string, err error) {
 		}
 	}
 	return out, err
-}
-
-func firstOf(all []string, n int) []string {
-	if len(all) > n {
-		return append(slices.Clone(all[:n]), fmt.Sprintf("%d more", len(all)-n))
-	}
-	return all
 }

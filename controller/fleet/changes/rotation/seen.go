@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // exceptSeen is the exception for all unregistered clients that agents have reported. exceptUnseen is the exception for
@@ -178,7 +179,7 @@ func (s *viewLoader) describeSeen(c ring.Client, nodes []string) (detail string,
 }
 
 func shortNameList(nodes []string) string {
-	names := firstOf(slices.Clone(nodes), 3)
+	names := few.Items(slices.Clone(nodes), 3)
 	for i := range min(len(nodes), 3) {
 		names[i] = shortName(names[i])
 	}

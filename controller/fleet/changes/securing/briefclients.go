@@ -1,13 +1,13 @@
 package securing
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // maxNamed is how many addresses or nodes one line of a plan names.
@@ -106,18 +106,11 @@ func (d *draft) adviseOnHistory(a *advice) {
 	}
 	if len(addresses) > 0 {
 		a.warn("clients known only from Cassandra's history, such as brief jobs: %s. Each must %s (`--app NAME`). %s",
-			listSome(addresses), d.needsOfUnknownClients(), confirm)
+			few.Join(addresses, maxNamed), d.needsOfUnknownClients(), confirm)
 	}
 
 	// A plan looks back for at least one night.
 	if gap := d.clients().HistoryGap(d.now.Add(-max(d.Spec.Quiet, 24*time.Hour))); gap != "" {
 		a.note(incompleteHistory + gap)
 	}
-}
-
-func listSome(all []string) string {
-	if len(all) > maxNamed {
-		return fmt.Sprintf("%s and %d more", strings.Join(all[:maxNamed], ", "), len(all)-maxNamed)
-	}
-	return strings.Join(all, ", ")
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 func (p MigrationPlan) countRestarts() (restarts int) {
@@ -71,11 +72,8 @@ func (r *run) paceNotes(f facts) (notes []string) {
 			down = append(down, resource.Last(n.Node))
 		}
 	}
-	if len(down) > 3 {
-		down = append(down[:3], fmt.Sprintf("%d more", len(down)-3))
-	}
 	if len(down) > 0 {
-		notes = append(notes, "some wait until you start "+strings.Join(down, ", "))
+		notes = append(notes, "some wait until you start "+strings.Join(few.Items(down, 3), ", "))
 	}
 
 	if !r.Spec.ByRack {

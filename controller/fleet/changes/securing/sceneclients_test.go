@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 var (
@@ -348,7 +349,7 @@ func TestABriefClientHoldsAStepThatMayCutItOff(t *testing.T) {
 }
 
 func TestAPlanNamesOnlySomeOfManyClients(t *testing.T) {
-	if got, want := listSome(letters("abcdefghijkl")), "a, b, c, d, e, f, g, h, i, j and 2 more"; got != want {
+	if got, want := few.Join(letters("abcdefghijkl"), maxNamed), "a, b, c, d, e, f, g, h, i, j and 2 more"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // knownTools are those that agents recognise. name is also the value of --app.
@@ -19,7 +20,8 @@ var knownTools = []struct{ name, title, stops string }{
 // adviseOnTools names the jobs and tools that the run would stop, each with the option that keeps it working.
 func (d *draft) adviseOnTools(a *advice) {
 	if clients := d.cluster.JMXClients(); len(clients) > 0 && !d.hasJMXLogin() {
-		a.warn("remote JMX is in use from %s, and stops if JMX becomes local; `--add jmx-login` keeps it working with a login", listSome(clients))
+		a.warn("remote JMX is in use from %s, and stops if JMX becomes local; `--add jmx-login` keeps it working with a login",
+			few.Join(clients, maxNamed))
 	}
 	if d.hasMedusa() && d.lacksRestorePort() {
 		a.warn("Medusa's restore by sstableloader fails with TLS; %s", cmp.Or(d.whyNoRestorePort(), "`--add restore-port` keeps it working"))
@@ -52,7 +54,7 @@ func (d *draft) locateTool(name string) string {
 				nodes = append(nodes, resource.Last(n.Name))
 			}
 		}
-		return "is installed on " + listSome(nodes)
+		return "is installed on " + few.Join(nodes, maxNamed)
 	}
 
 	var addresses []string
@@ -68,7 +70,7 @@ func (d *draft) locateTool(name string) string {
 
 	switch slices.Sort(addresses); {
 	case len(addresses) > 0:
-		return "has connected from " + listSome(slices.Compact(addresses))
+		return "has connected from " + few.Join(slices.Compact(addresses), maxNamed)
 	case isFound:
 		return "has its keyspace in this ring"
 	}

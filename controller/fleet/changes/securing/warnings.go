@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // advice is what a person should decide before the start, and the side effects that need no decision. Each text stands once.
@@ -218,10 +219,7 @@ func (d *draft) describeFindings(code string) (lines []string) {
 	}
 
 	for _, message := range slices.Sorted(maps.Keys(names)) {
-		where := names[message][0]
-		if more := len(names[message]) - 1; more > 0 {
-			where += fmt.Sprintf(" and %d more", more)
-		}
+		where := few.Join(names[message], 1)
 		lines = append(lines, fmt.Sprintf("on %s, %s", where, message))
 	}
 	return lines

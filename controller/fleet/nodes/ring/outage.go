@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // This file words the outage of a plan whose nodes restart in turn. Apply does not use it.
@@ -43,7 +44,7 @@ func (p Topology) DataOutages(nodes []string) (texts []string) {
 		texts = append(texts, fmt.Sprintf("queries on %s can fail %s while a node restarts", name, describeLevels(losses[name])))
 	}
 	if len(names) > maxNamed {
-		texts = append(texts, "so can some on "+strings.Join(firstOf(names[maxNamed:], maxNamed), ", "))
+		texts = append(texts, "so can some on "+strings.Join(few.Items(names[maxNamed:], maxNamed), ", "))
 	}
 	if len(unknown) > 0 {
 		texts = append(texts, "unknown, because "+unknown[0]+": a restart can fail queries and logins that have fewer than three replicas")
@@ -64,7 +65,7 @@ func describeLevels(losses []topology.Loss) string {
 	var levels []string
 	for _, level := range []topology.Level{topology.LocalOne, topology.LocalQuorum} {
 		if names := slices.Compact(slices.Sorted(slices.Values(datacenters[level]))); len(names) > 0 {
-			levels = append(levels, fmt.Sprintf("at %s in %s", level, strings.Join(firstOf(names, maxNamed), ", ")))
+			levels = append(levels, fmt.Sprintf("at %s in %s", level, strings.Join(few.Items(names, maxNamed), ", ")))
 		}
 	}
 	if datacenters[topology.Quorum] != nil {
@@ -114,10 +115,10 @@ func (p Topology) NoOutage() string {
 
 	text := "none"
 	if len(names) > 0 {
-		text += " at ONE, LOCAL_QUORUM or QUORUM on " + strings.Join(firstOf(names, maxNamed), ", ")
+		text += " at ONE, LOCAL_QUORUM or QUORUM on " + strings.Join(few.Items(names, maxNamed), ", ")
 	}
 	if len(short) > 0 {
-		return text + "; the ring has too few nodes for a quorum of " + strings.Join(firstOf(short, maxNamed), ", ")
+		return text + "; the ring has too few nodes for a quorum of " + strings.Join(few.Items(short, maxNamed), ", ")
 	}
 	if len(names) == 0 {
 		return "none: the agents have seen no keyspace of an application"

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // A stored health report may have only a summary of the keyspaces. Release 1.2.0 decides by that summary, so Apply does too until
@@ -98,7 +99,7 @@ func (s summary) whyOneByOne(nodes []Placement) string {
 	case s.replicas == 0:
 		return "no agent has read over CQL how replicas are placed"
 	case len(s.scattered) > 0:
-		return "replicas are placed without regard to racks in " + strings.Join(firstOf(s.scattered, 3), ", ")
+		return "replicas are placed without regard to racks in " + strings.Join(few.Items(s.scattered, 3), ", ")
 	case fewest < need:
 		return fmt.Sprintf("%s has %d racks, and %d are needed so that each holds one replica", datacenter, fewest, need)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // HealthReason explains why the ring is not healthy enough to change a node, with a stable code and a message.
@@ -136,7 +137,7 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 func (w Weighed) fewWitnesses(reported, wanted int) cause.Cause {
 	c := cause.Cause{Code: cause.FewWitnesses, Count: reported, Of: wanted}
 	if len(w.withoutAgent) > 0 {
-		c.Case, c.Others = cause.SomeLackAgents, strings.Join(firstOf(w.withoutAgent, 3), ", ")
+		c.Case, c.Others = cause.SomeLackAgents, strings.Join(few.Items(w.withoutAgent, 3), ", ")
 	}
 	return c
 }
@@ -214,16 +215,16 @@ func (m MemberHealth) reportProblems(witnesses []Witness, excused map[string]boo
 		}
 	}
 	if len(down) > 0 {
-		say("replica-down", cause.Cause{Code: cause.SeenDown, Others: strings.Join(firstOf(down, 3), ", ")})
+		say("replica-down", cause.Cause{Code: cause.SeenDown, Others: strings.Join(few.Items(down, 3), ", ")})
 	}
 	if len(lack) > 0 {
-		say("member-unseen", cause.Cause{Code: cause.NotListed, Others: strings.Join(firstOf(lack, 3), ", ")})
+		say("member-unseen", cause.Cause{Code: cause.NotListed, Others: strings.Join(few.Items(lack, 3), ", ")})
 	}
 	if len(moving) > 0 {
-		say("ring-moving", cause.Cause{Code: cause.NotNormal, Detail: strings.Join(firstOf(moving, 3), ", ")})
+		say("ring-moving", cause.Cause{Code: cause.NotNormal, Detail: strings.Join(few.Items(moving, 3), ", ")})
 	}
 	if len(failed) > 0 {
-		say("quorum-failed", cause.Cause{Code: cause.RangeUnread, Detail: strings.Join(firstOf(failed, 3), "; ")})
+		say("quorum-failed", cause.Cause{Code: cause.RangeUnread, Detail: strings.Join(few.Items(failed, 3), "; ")})
 	}
 	return out
 }
@@ -257,14 +258,7 @@ func describeWorks(all []Work) string {
 	for _, w := range all {
 		s = append(s, strings.TrimSpace(w.Kind+" "+w.Detail))
 	}
-	return strings.Join(firstOf(s, 3), "; ")
-}
-
-func firstOf(all []string, n int) []string {
-	if len(all) > n {
-		return append(slices.Clone(all[:n]), fmt.Sprintf("%d more", len(all)-n))
-	}
-	return all
+	return strings.Join(few.Items(s, 3), "; ")
 }
 
 // Objectors returns up to limit nodes whose answers since a request hold restarts back, the oldest answers first.

@@ -1,7 +1,6 @@
 package reopening
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // shownNodes is how many nodes a notice names.
@@ -57,10 +57,7 @@ func Notices(all []Reopening) (out []health.Condition) {
 }
 
 func (s span) notice(cluster string) health.Condition {
-	names := strings.Join(s.ids[:min(len(s.ids), shownNodes)], ", ")
-	if more := len(s.ids) - shownNodes; more > 0 {
-		names += fmt.Sprintf(" and %d more", more)
-	}
+	names := few.Join(s.ids, shownNodes)
 
 	e := s.worstExposure()
 	return notice.On(cluster, "between %s and %s, %s ran without required protections (%s): %s",

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // labels words the facts whose names do not read well with spaces for underscores.
@@ -89,9 +90,7 @@ func (f Facts) describe(name string) string {
 		text = printable(v)
 	case []string:
 		const shown = 6
-		if text = printable(strings.Join(v[:min(len(v), shown)], ", ")); len(v) > shown {
-			text += fmt.Sprintf(" and %d more", len(v)-shown)
-		}
+		text = printable(strings.Join(v[:min(len(v), shown)], ", ")) + few.AndMore(len(v)-shown)
 	case time.Duration:
 		switch text = Span(v.Abs()); {
 		case v == 0 && whenZero[name] != "":

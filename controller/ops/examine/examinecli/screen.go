@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/ops/examine"
 	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 const (
@@ -185,7 +186,7 @@ func (s *screen) shorten(lines []string, limit int) []string {
 		return lines
 	}
 	s.shortened = true
-	return append(lines[:limit-1:limit-1], fmt.Sprintf("and %d more", len(lines)-limit+1))
+	return few.Lines(lines, limit-1)
 }
 
 // write wraps text beside a label. Servers choose parts of the text, so it removes control characters.

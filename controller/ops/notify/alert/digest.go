@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // Digested is the event that tells people of compliance findings. It never pages, because a finding is no outage.
@@ -64,9 +65,7 @@ func RecordDigests(ctx context.Context, store state.Viewer, log state.Log, now t
 			return err
 		}
 		line := fit(fmt.Sprintf("%s risk: %s: %s", compliance.LevelOf(r.risk), f.Problem, f.Label), 280)
-		if r.count > 1 {
-			line += fmt.Sprintf(" and %d more", r.count-1)
-		}
+		line += few.AndMore(r.count - 1)
 		if unlisted[r.tenant] += r.unlisted; r.unlisted > 0 {
 			line += fmt.Sprintf(", besides %d that are not listed", r.unlisted)
 		}

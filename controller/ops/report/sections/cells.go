@@ -1,23 +1,18 @@
 package sections
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // MinuteLayout is how reports print the time of an observation.
 const MinuteLayout = "2 Jan 2006, 15:04"
 
 // FirstLines joins the first n lines, and says how many more there are.
-func FirstLines(lines []string, n int) string {
-	if len(lines) > n {
-		lines = append(lines[:n:n], fmt.Sprintf("and %d more", len(lines)-n))
-	}
-	return strings.Join(lines, "\n")
-}
+func FirstLines(lines []string, n int) string { return strings.Join(few.Lines(lines, n), "\n") }
 
 // TimeCell leaves the cell of a zero time empty.
 func TimeCell(t time.Time) any {

@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 var kinds = slices.Concat(ofPeople, ofCertificates, ofNodes)
@@ -57,10 +58,7 @@ type Group struct {
 
 // String names the kind and its first members.
 func (g Group) String() string {
-	if more := g.Count - len(g.Names); more > 0 {
-		return fmt.Sprintf("%s: %s and %d more", g.What, strings.Join(g.Names, ", "), more)
-	}
-	return g.What + ": " + strings.Join(g.Names, ", ")
+	return g.What + ": " + strings.Join(g.Names, ", ") + few.AndMore(g.Count-len(g.Names))
 }
 
 // Reach describes how far the record reaches.

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // longFreeze is the age at which a freeze was probably forgotten.
@@ -142,9 +142,5 @@ func listNodes(nodes []string) string {
 	for _, n := range nodes[:min(len(nodes), 5)] {
 		names = append(names, resource.Short(n))
 	}
-	list := strings.Join(names, ", ")
-	if more := len(nodes) - len(names); more > 0 {
-		list += fmt.Sprintf(" and %d more", more)
-	}
-	return list
+	return strings.Join(names, ", ") + few.AndMore(len(nodes)-len(names))
 }

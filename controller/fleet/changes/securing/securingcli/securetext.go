@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 
 // lines collects text for a terminal. Clients choose their own driver names, so each line is cleaned.
@@ -55,13 +56,13 @@ func namedImpact(p api.MigrationPlan) *api.PlanImpact {
 
 	impact := *p.Impact
 	if nodes := nodesByHand(p.Passes, func(n api.PlannedNode) bool { return !n.ManageYaml && len(n.Changes) > 0 }); len(nodes) > 0 {
-		impact.Restarts += "; you edit " + nameFew(nodes)
+		impact.Restarts += "; you edit " + few.Join(nodes, maxNamed)
 	}
 	if nodes := nodesByHand(p.Passes, func(n api.PlannedNode) bool { return !n.Hook && !n.NoRestart }); len(nodes) > 0 {
-		impact.Restarts += "; you restart " + nameFew(nodes)
+		impact.Restarts += "; you restart " + few.Join(nodes, maxNamed)
 	}
 	if addresses := changingClients(p); len(addresses) > 0 {
-		impact.Clients += " (at " + nameFew(addresses) + "; the plan says how)"
+		impact.Clients += " (at " + few.Join(addresses, maxNamed) + "; the plan says how)"
 	}
 	return &impact
 }
@@ -86,13 +87,6 @@ func changingClients(p api.MigrationPlan) (addresses []string) {
 		}
 	}
 	return addresses
-}
-
-func nameFew(names []string) string {
-	if more := len(names) - maxNamed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), more)
-	}
-	return strings.Join(names, ", ")
 }
 
 func (l *lines) addSection(title string, body *lines) {
