@@ -104,7 +104,7 @@ func createToken(s *cli.Session, r op.Request[api.JoinToken], node string, p pas
 		return err
 	}
 	_, err = fmt.Fprint(s.Out, lines)
-	s.Say("# the token is shown once and expires in %s", term.Span(t.ExpireTime.Sub(t.CreateTime)))
+	s.Say("# the token is shown once and expires in %s", duration.Short(t.ExpireTime.Sub(t.CreateTime)))
 	return err
 }
 

@@ -66,7 +66,7 @@ func FormatPeriod(d time.Duration) string {
 	if d == 0 {
 		return "forever"
 	}
-	return strconv.FormatInt(int64(d/day), 10) + "d"
+	return duration.Whole(d.Truncate(day))
 }
 
 func (r Retention) values() events.Values {

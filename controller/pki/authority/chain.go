@@ -104,7 +104,7 @@ func checkCAFields(c *x509.Certificate, root bool, now time.Time, minLeft time.D
 	}
 	if now.Before(c.NotBefore) {
 		return errBadChain("expired-chain", "%s is not yet valid: it begins at %s, in %s", name, c.NotBefore.UTC().Format(time.RFC3339),
-			term.Span(c.NotBefore.Sub(now))).
+			duration.Short(c.NotBefore.Sub(now))).
 			Do("run the command again then; if that time is wrong, check the clock of the CA that signed it")
 	}
 	if c.NotAfter.Sub(now) < minLeft {

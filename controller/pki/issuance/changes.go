@@ -72,10 +72,10 @@ func validityChange(asked, issued time.Duration) []Change {
 }
 
 func formatValidity(d time.Duration) string {
-	if d%day == 0 || d > 3*day {
-		return fmt.Sprintf("%dd", d/day)
+	if d > 3*day {
+		return duration.Short(d)
 	}
-	return fmt.Sprintf("%dh", d/time.Hour)
+	return duration.Whole(d.Truncate(time.Hour))
 }
 
 func subjectChanges(asked []pkix.AttributeTypeAndValue, subject pkix.Name) (out []Change) {

@@ -36,7 +36,7 @@ func (s *Publisher) maySignStatus() error {
 	if age := s.replica.StateAge(); age > s.options.MaxStateAge {
 		return fault.New(fault.Unavailable, "state-too-old",
 			"the state of this controller is %s old and may lack revocations; pki_max_state_age allows %s",
-			term.Span(age), term.Span(s.options.MaxStateAge)).
+			duration.Short(age), duration.Short(s.options.MaxStateAge)).
 			Do("ask another controller, and reconnect this one to the quorum: `csm system controllers`")
 	}
 	return s.clockDoubt()

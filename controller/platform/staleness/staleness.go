@@ -48,5 +48,5 @@ func Describe(controller string, age time.Duration) string {
 	if age == Unknown {
 		return "the state of " + controller + " has an unknown age, because no leader has confirmed it since its start"
 	}
-	return "the state of " + controller + " is " + term.Span(age) + " old"
+	return "the state of " + controller + " is " + duration.Short(age) + " old"
 }

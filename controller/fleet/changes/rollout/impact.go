@@ -36,5 +36,5 @@ func (p Plan) Impact(safe SafeWidth) PlanImpact {
 }
 
 func (p Plan) duration() string {
-	return "about " + term.Span(time.Duration(p.Seconds*float64(time.Second)))
+	return "about " + duration.Short(time.Duration(p.Seconds*float64(time.Second)))
 }

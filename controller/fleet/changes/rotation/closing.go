@@ -100,7 +100,7 @@ func (v View) stageNotes(links map[string]ring.NodeLinks) (notes []string) {
 		}
 	}
 
-	switch took := roughly(v.pairwiseTime(pairwise, links)); {
+	switch took := duration.About(v.pairwiseTime(pairwise, links)); {
 	case len(staged) == 0:
 		notes = append(notes, "before the retire, CSM closes old internode connections, one pair of nodes at a time: about "+took)
 	case len(pairwise) > 0:
@@ -110,7 +110,7 @@ func (v View) stageNotes(links map[string]ring.NodeLinks) (notes []string) {
 
 	if len(staged) > 0 {
 		note := "before the retire, each node closes its connections to one peer in each data centre, and must dial it again: about " +
-			roughly(v.redialTime(staged, links))
+			duration.About(v.redialTime(staged, links))
 		if !v.Emergency {
 			note += ". All other connections stay open with their old certificates; if a key has leaked, add --emergency"
 		}
@@ -132,14 +132,14 @@ func (v View) sweepNote(links map[string]ring.NodeLinks) string {
 
 	switch {
 	case len(pairwise) == len(v.Members):
-		return all + ", one pair of nodes at a time: about " + roughly(took) + ". A query can lose the messages of one replica"
+		return all + ", one pair of nodes at a time: about " + duration.About(took) + ". A query can lose the messages of one replica"
 	case v.sweepsAtOnce():
-		return all + " at once: about " + roughly(took+timePerStage+timePerRack) +
+		return all + " at once: about " + duration.About(took+timePerStage+timePerRack) +
 			". The racks allow no safe order in this time, so a query of that moment can time out at any consistency level. " + repairs
 	}
 
 	took += time.Duration(v.Racks+2)*timePerStage + time.Duration(v.rackSweeps(links)+2)*timePerRack
-	return all + ", one pair of racks at a time: about " + roughly(took) + ". A query can lose the messages of one replica. " + repairs
+	return all + ", one pair of racks at a time: about " + duration.About(took) + ". A query can lose the messages of one replica. " + repairs
 }
 
 // rackSweeps counts the turns between racks. One rack of a pair closes for both, if it can tell the other's connections by their address.
@@ -211,17 +211,4 @@ func lossNotes(v View, links map[string]ring.NodeLinks) (notes []string) {
 			strings.Join(few.Items(unknown, 5), ", ")))
 	}
 	return notes
-}
-
-// roughly formats an estimate.
-func roughly(d time.Duration) string {
-	switch {
-	case d < 2*time.Minute:
-		return fmt.Sprintf("%.0f seconds", d.Seconds())
-	case d < 2*time.Hour:
-		return fmt.Sprintf("%.0f minutes", d.Minutes())
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%.0f hours", d.Hours())
-	}
-	return fmt.Sprintf("%.0f days", d.Hours()/24)
 }

@@ -214,7 +214,7 @@ func TestThePlanEstimatesTheRedialsAndTheSweep(t *testing.T) {
 
 	oneByOne := stagedRing(1000)
 	oneByOne.RackWidth, oneByOne.Members[0].Datacenter = 1, "dc2"
-	if got, want := roughly(oneByOne.redialTime(oneByOne.Members, nil)), "2 hours"; got != want {
+	if got, want := duration.About(oneByOne.redialTime(oneByOne.Members, nil)), "2 hours"; got != want {
 		t.Errorf("a routine rotation, node by node: got %s, want %s", got, want)
 	}
 }

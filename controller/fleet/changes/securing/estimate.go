@@ -58,7 +58,7 @@ func (r *run) describeTime(f facts, restarts int) string {
 	}
 
 	if restarts > 0 {
-		text += ", if a restart takes " + term.Span(assumedRestart)
+		text += ", if a restart takes " + duration.Short(assumedRestart)
 	}
 	if restarts > 0 && len(r.Spec.Windows) > 0 {
 		text += ", plus the time outside your windows"
@@ -72,7 +72,7 @@ func (r *run) describeTime(f facts, restarts int) string {
 // inHours does not cut a span down to whole days.
 func inHours(d time.Duration) string {
 	if d < 2*time.Hour {
-		return term.Span(d)
+		return duration.Short(d)
 	}
 	return exactly(d.Round(time.Hour))
 }
@@ -106,7 +106,7 @@ func (r *run) estimate(f facts, waits []Reason) *MigrationEstimate {
 		text += " once you have acted"
 	}
 	return &MigrationEstimate{Seconds: left.Seconds(), RestartSeconds: each.Seconds(), TimedRestarts: r.Timed,
-		Text: text + basis + term.Span(each)}
+		Text: text + basis + duration.Short(each)}
 }
 
 // roundsLeft counts the restarts that have yet to follow one another, if up to width nodes of a rack restart at once.

@@ -41,14 +41,14 @@ func (r *run) impact(f facts, p MigrationPlan) *rollout.PlanImpact {
 }
 
 func (r *run) describeRestarts(f facts, restarts int) string {
-	pace, waits := "one node at a time", "; each waits up to "+term.Span(maxRepairWait)+" for its repairs"
+	pace, waits := "one node at a time", "; each waits up to "+duration.Short(maxRepairWait)+" for its repairs"
 	if r.Spec.WholeRacks {
 		pace = "up to a whole rack at a time"
 	} else if r.Spec.ByRack {
 		pace = "up to 16 nodes of a rack at a time"
 	}
 	if r.Spec.ByRack {
-		waits = fmt.Sprintf("; each rack waits up to %s for hints and %s for its repairs", term.Span(maxHintWait), term.Span(maxRepairWait))
+		waits = fmt.Sprintf("; each rack waits up to %s for hints and %s for its repairs", duration.Short(maxHintWait), duration.Short(maxRepairWait))
 	}
 
 	text := fmt.Sprintf("%d, %s", restarts, pace)

@@ -58,7 +58,7 @@ func (s *Subject) doubt(now time.Time) string {
 	case s.Observed.IsZero():
 		return "it has not been observed"
 	case now.Sub(s.Observed) > limit:
-		return "the last observation is more than " + catalog.Span(limit) + " old"
+		return "the last observation is more than " + duration.Words(limit) + " old"
 	}
 	return ""
 }

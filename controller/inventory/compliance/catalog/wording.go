@@ -92,7 +92,7 @@ func (f Facts) describe(name string) string {
 		const shown = 6
 		text = printable(strings.Join(v[:min(len(v), shown)], ", ")) + few.AndMore(len(v)-shown)
 	case time.Duration:
-		switch text = Span(v.Abs()); {
+		switch text = duration.Words(v.Abs()); {
 		case v == 0 && whenZero[name] != "":
 			return whenZero[name]
 		case v <= 0 && strings.HasSuffix(name, "remaining"):
@@ -110,19 +110,4 @@ func printable(text string) string {
 		return strconv.Quote(text)
 	}
 	return cmp.Or(text, "none")
-}
-
-// Span words a duration in one unit, rounded down, so that evidence changes rarely.
-func Span(d time.Duration) string {
-	switch {
-	case d >= 48*time.Hour:
-		return fmt.Sprintf("%d days", d/(24*time.Hour))
-	case d >= 2*time.Hour:
-		return fmt.Sprintf("%d hours", d/time.Hour)
-	case d >= 2*time.Minute:
-		return fmt.Sprintf("%d minutes", d/time.Minute)
-	case d >= time.Minute:
-		return "1 minute"
-	}
-	return "less than a minute"
 }

@@ -78,7 +78,7 @@ func checkAge(age time.Duration, notAssessed error) error {
 	if notAssessed == nil || age <= maxAge {
 		return nil
 	}
-	return fault.New(fault.Stale, "assessment-outdated", "the assessment is %s old, and no new one was made: %v", term.Span(age), notAssessed).
+	return fault.New(fault.Stale, "assessment-outdated", "the assessment is %s old, and no new one was made: %v", duration.Short(age), notAssessed).
 		Do("run `csm compliance assess`, which needs the permission assessment:run")
 }
 

@@ -57,16 +57,6 @@ func (c NotificationSettingsChange) applyTo(s *notify.Settings) (err error) {
 	return err
 }
 
-// spanText formats d exactly, in the largest unit that divides it.
-func spanText(d time.Duration) string {
-	for i, unit := range []time.Duration{24 * time.Hour, time.Hour, time.Minute, time.Second} {
-		if d%unit == 0 {
-			return fmt.Sprintf("%d%c", d/unit, "dhms"[i])
-		}
-	}
-	return d.String()
-}
-
 func (s *api) settingsRoutes() {
 	const path = "/notificationSettings"
 	system := scopes[0]
@@ -84,10 +74,10 @@ func (s *api) settings(ctx context.Context) (*rest.One[NotificationSettings], er
 	stored, err := s.notifier.Settings(ctx)
 	out := NotificationSettings{Name: notify.SettingsName, ETag: rest.Etag(stored.Revision),
 		AllowedDestinations: append([]string{}, stored.AllowedDestinations...),
-		RaiseAfter:          spanText(stored.Delays.Raise), ResolveAfter: spanText(stored.Delays.Resolve),
-		RepeatAfter: spanText(stored.Delays.RepeatAfter()), WebURL: stored.WebURL}
+		RaiseAfter:          duration.Whole(stored.Delays.Raise), ResolveAfter: duration.Whole(stored.Delays.Resolve),
+		RepeatAfter: duration.Whole(stored.Delays.RepeatAfter()), WebURL: stored.WebURL}
 	for _, t := range stored.ExpiryThresholds {
-		out.ExpiryThresholds = append(out.ExpiryThresholds, spanText(t))
+		out.ExpiryThresholds = append(out.ExpiryThresholds, duration.Whole(t))
 	}
 	return &rest.One[NotificationSettings]{ETag: out.ETag, Body: out}, err
 }

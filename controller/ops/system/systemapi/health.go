@@ -148,7 +148,7 @@ func leaderCheck(h consensus.Health) Check {
 	case h.Age == consensus.AgeUnknown:
 		c.OK, c.Detail, c.Remedy = false, "no contact with a leader since startup", noLeaderRemedy
 	case h.Age > staleAfter:
-		c.OK, c.Detail, c.Remedy = false, "the state is "+term.Span(h.Age)+" old: no leader, or cut off", noLeaderRemedy
+		c.OK, c.Detail, c.Remedy = false, "the state is "+duration.Short(h.Age)+" old: no leader, or cut off", noLeaderRemedy
 	case h.Leader == "":
 		c.Detail = "an election is under way"
 	}
@@ -180,7 +180,7 @@ func clockCheck(h consensus.Health) Check {
 	case h.ClockWrong != nil:
 		c.OK, c.Detail, c.Remedy = false, h.ClockWrong.Message, h.ClockWrong.Remedy
 	case h.ClockAhead > consensus.MaxClockOffset:
-		c.Detail = "the clock of the state is " + term.Span(h.ClockAhead) + " ahead; it steps back once the upgrade is finalized"
+		c.Detail = "the clock of the state is " + duration.Short(h.ClockAhead) + " ahead; it steps back once the upgrade is finalized"
 	}
 	return c
 }

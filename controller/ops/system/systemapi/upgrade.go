@@ -39,7 +39,7 @@ var (
 func upgradeConditions(u consensus.Upgrade, now time.Time) []health.Condition {
 	began := ""
 	if !u.Since.IsZero() {
-		began = ", since " + term.Span(max(now.Sub(u.Since), 0))
+		began = ", since " + duration.Short(max(now.Sub(u.Since), 0))
 	}
 	missing := ""
 	if len(u.Behind) > 0 {

@@ -91,7 +91,7 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	p.Add("answered by", "%s", st.Controller)
 	p.Add("applied", "%d in term %d", st.Applied, st.Term)
 	if st.AgeMs >= 0 {
-		p.Add("age of state", "%s", term.Span(time.Duration(st.AgeMs*float64(time.Millisecond))))
+		p.Add("age of state", "%s", duration.Short(time.Duration(st.AgeMs*float64(time.Millisecond))))
 	} else {
 		p.Add("age of state", "unknown")
 	}

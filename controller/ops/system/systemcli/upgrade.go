@@ -64,7 +64,7 @@ func planText(p upgrade.UpgradePlan, now time.Time) string {
 	line := func(format string, args ...any) { fmt.Fprintln(&b, term.OneLine(fmt.Sprintf(format, args...))) }
 	since := ""
 	if !p.Since.IsZero() {
-		since = ", since " + term.Span(max(now.Sub(p.Since), 0))
+		since = ", since " + duration.Short(max(now.Sub(p.Since), 0))
 	}
 	switch {
 	case p.Complete():

@@ -50,7 +50,7 @@ func revocationConditions(ends []revocation.End, now time.Time) (out []health.Co
 			what, issuer).WorstIf(late(e.Lists, expiresSoon))
 		if now.Before(due.At) {
 			c.Message = fmt.Sprintf("the %s of %s could not be renewed by this controller and ends in %s", what, issuer,
-				term.Span(due.At.Sub(now)))
+				duration.Short(due.At.Sub(now)))
 		}
 		c = c.Fix("make the issuer's key reachable (`csm key hsm list`), then run {}", "csm ca crl "+issuer).Via(health.OpenAuthority)
 		if e.Refusal != nil {

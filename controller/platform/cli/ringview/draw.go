@@ -112,7 +112,7 @@ func progress(v View, now time.Time, width int) term.Line {
 	l = append(l, term.Piece{Text: fmt.Sprintf("%d of %d proved", done, all)})
 	if v.Until.After(now) {
 		l = append(l, term.Piece{Text: fmt.Sprintf(", %s in about %s (%s) if nothing holds it", v.What,
-			term.Span(v.Until.Sub(now)), v.Until.UTC().Format("15:04 UTC"))})
+			duration.Short(v.Until.Sub(now)), v.Until.UTC().Format("15:04 UTC"))})
 	}
 	return l
 }

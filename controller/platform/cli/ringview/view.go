@@ -126,7 +126,7 @@ func span(now, since time.Time) string {
 	if since.IsZero() {
 		return ""
 	}
-	return term.Span(max(now.Sub(since), 0))
+	return duration.Short(max(now.Sub(since), 0))
 }
 
 // Sentence formats the wait for explain, status and the live display.

@@ -109,7 +109,7 @@ func undoing(cluster string, runs []api.Migration, outage string) cli.Change {
 	}
 
 	c.Effects = append(c.Effects,
-		fmt.Sprintf("time: up to %s, if a restart takes %s", term.Span(time.Duration(restarts)*assumedRestart), term.Span(assumedRestart)),
+		fmt.Sprintf("time: up to %s, if a restart takes %s", duration.Short(time.Duration(restarts)*assumedRestart), duration.Short(assumedRestart)),
 		"outage: "+outage,
 		"the cluster ends with the settings that it had before, which may be plaintext without logins; the roles stay",
 		"CSM no longer requires the protections that these runs turned on")
