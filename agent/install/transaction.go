@@ -99,10 +99,10 @@ func (i *Installer) begin(site Site) (*transaction, func(), error) {
 		<-i.turn
 		return nil, nil, err
 	}
-	unlock, taken, err := storefs.LockFolder(filepath.Dir(site.Store.KeystorePath))
+	unlock, err := storefs.LockFolder(filepath.Dir(site.Store.KeystorePath))
 	if err != nil {
 		<-i.turn
-		if taken {
+		if errors.Is(err, filelock.ErrHeld) {
 			return nil, nil, fault.New(fault.Conflict, "store-locked", "another program is at work in %s",
 				filepath.Dir(site.Store.KeystorePath)).
 				Do("look for a second agent with the same store folder")

@@ -10,23 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lock takes an advisory lock that ends with the process.
-func lock(path string) (func(), error) {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		f.Close()
-		return nil, err
-	}
-	return func() {
-		// Closing alone would leave the lock to a child that is between fork and exec. If this fails, closing still ends it.
-		_ = unix.Flock(int(f.Fd()), unix.LOCK_UN)
-		_ = f.Close()
-	}, nil
-}
-
 // Machine returns a hash of the host's machine ID (machine-id(5)), or zero if it has none. The hash does not reveal the
 // ID.
 func Machine() [32]byte {

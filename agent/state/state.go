@@ -103,7 +103,7 @@ func Open(dir string, machine [32]byte) (*Folder, error) {
 			return nil, unwritable(dir, err)
 		}
 	}
-	unlock, err := lock(filepath.Join(dir, "lock"))
+	unlock, err := filelock.Open(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR)
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Conflict, "state-in-use", "the state folder %s is used by another agent", dir).
 			Do("stop the other agent, or give each Cassandra a name and state folder of its own")

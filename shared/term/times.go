@@ -3,6 +3,8 @@ package term
 import (
 	"fmt"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // never is the NotAfter of a certificate that does not expire (RFC 5280, 4.1.2.5).

@@ -45,20 +45,5 @@ func chown(f *os.File, uid, gid int) error {
 	return f.Chown(uid, gid)
 }
 
-// LockFolder locks the folder itself with flock(2), which leaves no file behind. taken is true if it is already locked.
-func LockFolder(dir string) (unlock func(), taken bool, err error) {
-	d, err := os.Open(dir)
-	if err != nil {
-		return nil, false, err
-	}
-	err = unix.Flock(int(d.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-	if err != nil {
-		d.Close()
-		return nil, errors.Is(err, unix.EWOULDBLOCK), err
-	}
-	return func() {
-		// Closing alone would leave the lock to a child that is between fork and exec. If this fails, closing still ends it.
-		_ = unix.Flock(int(d.Fd()), unix.LOCK_UN)
-		_ = d.Close()
-	}, false, nil
-}
+// LockFolder locks the folder itself, which leaves no file behind.
+func LockFolder(dir string) (unlock func(), err error) { return filelock.Open(dir, os.O_RDONLY) }

@@ -19,16 +19,6 @@ func FolderOwner(string) (uid, gid int) { return -1, -1 }
 func chown(*os.File, int, int) error { return nil }
 
 // LockFolder locks a file in the folder, since folders cannot be locked here.
-func LockFolder(dir string) (unlock func(), taken bool, err error) {
-	f, err := os.OpenFile(filepath.Join(dir, ".csm-lock"), os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return nil, false, err
-	}
-	err = windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK|windows.LOCKFILE_FAIL_IMMEDIATELY, 0,
-		1, 0, new(windows.Overlapped))
-	if err != nil {
-		f.Close()
-		return nil, errors.Is(err, windows.ERROR_LOCK_VIOLATION), err
-	}
-	return func() { f.Close() }, false, nil
+func LockFolder(dir string) (unlock func(), err error) {
+	return filelock.Open(filepath.Join(dir, ".csm-lock"), os.O_RDWR|os.O_CREATE)
 }

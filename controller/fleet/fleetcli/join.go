@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 func joinTokens(a *cli.App) *cobra.Command {

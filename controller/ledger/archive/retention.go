@@ -2,13 +2,13 @@ package archive
 
 import (
 	"context"
-	"strconv"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 const (

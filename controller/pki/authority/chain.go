@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
-	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // minInstalled is the minimum remaining validity of a chain that is installed.

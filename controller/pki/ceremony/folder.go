@@ -8,9 +8,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/filelock"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/filelock"
 )
 
 const (

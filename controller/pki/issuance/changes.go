@@ -14,6 +14,7 @@ import (
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
 
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // Change is a difference between a request and its certificate. A value that the request left open is not a change.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // DefaultMaxStateAge is how long a controller that is cut off from the quorum still signs lists and OCSP responses.

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
-	"github.com/cassandra-security-manager/csm/controller/platform/filelock"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/filelock"
 )
 
 // tokens is a stored session.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 const (

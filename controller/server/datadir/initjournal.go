@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/filelock"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/filelock"
 	"github.com/cassandra-security-manager/csm/shared/host/owner"
 )
 

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/filelock"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/filelock"
 )
 
 // lockSuffix is shared with the SDKs in deploy/sdk: a program that renews NAME holds a record lock on .NAME.csm-lock.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // PlanImpact opens the plan of a rollout, a rotation or a migration, in the browser and the terminal alike. No hash covers it.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/storeupdate"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 

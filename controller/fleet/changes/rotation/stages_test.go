@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // stagedRing has two data centres with three racks each, and old connections on every member.

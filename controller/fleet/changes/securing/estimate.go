@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
-	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // assumedRestart stands for one node's restart and its checks, until the run has timed one.

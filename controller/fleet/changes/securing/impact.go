@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 

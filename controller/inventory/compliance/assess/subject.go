@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // The ages after which an observation no longer shows that a rule is met.

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 	"github.com/cassandra-security-manager/csm/shared/text/few"
 )
 

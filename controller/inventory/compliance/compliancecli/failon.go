@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // failingResults holds the results that each value of --fail-on refuses.

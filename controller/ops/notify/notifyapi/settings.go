@@ -2,13 +2,13 @@ package notifyapi
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // NotificationSettings apply to the whole system.

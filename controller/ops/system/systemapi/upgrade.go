@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/supported"
-	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // longUpgrade is the age at which an unfinished upgrade is a warning. Until then, being able to roll back is worth more.

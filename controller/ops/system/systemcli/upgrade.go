@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/supported"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // Upgrade returns the `csm system plan-upgrade` command.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // widest is the maximum width of the display, in columns.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // View is the input for one display. Its strings may be untrusted.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/filelock"
+	"github.com/cassandra-security-manager/csm/shared/host/filelock"
 )
 
 // A command holds the lock only while it reads and writes the file, never during a question or a request.

@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/term"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 func rollbackCommand(a *cli.App) *cobra.Command {

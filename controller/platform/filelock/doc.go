@@ -1,2 +1,0 @@
-// Package filelock keeps two processes from changing the same files.
-package filelock
