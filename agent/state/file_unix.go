@@ -6,8 +6,6 @@ import (
 	"crypto/sha256"
 	"os"
 	"strings"
-
-	"golang.org/x/sys/unix"
 )
 
 // Machine returns a hash of the host's machine ID (machine-id(5)), or zero if it has none. The hash does not reveal the

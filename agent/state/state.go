@@ -28,6 +28,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/filelock"
 	"github.com/cassandra-security-manager/csm/shared/host/owner"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
@@ -189,7 +190,7 @@ func InUse(dir string) bool {
 	if _, err := os.Stat(path); err != nil {
 		return false // do not create the file: the caller may be root, and the agent could not open it
 	}
-	unlock, err := lock(path)
+	unlock, err := filelock.Open(path, os.O_RDWR)
 	if err == nil {
 		unlock()
 	}

@@ -3,12 +3,11 @@
 package storefs
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"syscall"
 
-	"golang.org/x/sys/unix"
+	"github.com/cassandra-security-manager/csm/shared/host/filelock"
 )
 
 func metaOf(path string, st fs.FileInfo) Meta {

@@ -1,12 +1,11 @@
 package storefs
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/windows"
+	"github.com/cassandra-security-manager/csm/shared/host/filelock"
 )
 
 func metaOf(_ string, st fs.FileInfo) Meta {

@@ -1,15 +1,16 @@
 //go:build unix
 
-package state
+package filelock
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 )
 
 // Between fork and exec, a child shares each open file, and so its lock.
-func TestALockEndsAtOnceWhileTheAgentStartsPrograms(t *testing.T) {
+func TestALockEndsAtOnceWhileChildrenStart(t *testing.T) {
 	path, started := filepath.Join(t.TempDir(), "lock"), make(chan error, 1)
 	go func() {
 		var err error
@@ -20,7 +21,7 @@ func TestALockEndsAtOnceWhileTheAgentStartsPrograms(t *testing.T) {
 	}()
 
 	for len(started) == 0 {
-		unlock, err := lock(path)
+		unlock, err := Open(path, os.O_CREATE|os.O_RDWR)
 		if err != nil {
 			t.Fatalf("lock again: %v", err)
 		}
