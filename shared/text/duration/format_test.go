@@ -34,10 +34,11 @@ func TestADurationIsWrittenInOneUnit(t *testing.T) {
 		{d: 850 * time.Millisecond, short: "850ms", words: "0 seconds", about: "1 second", whole: "850ms"},
 		{d: 119 * time.Second, short: "119s", words: "119 seconds", about: "119 seconds", whole: "119s"},
 		{d: 170 * time.Minute, short: "2h", words: "2 hours", about: "3 hours", whole: "170m"},
-		{d: Day, short: "24h", words: "24 hours", about: "24 hours", whole: "1d"},
+		{d: duration.Day, short: "24h", words: "24 hours", about: "24 hours", whole: "1d"},
 		{d: 71 * time.Hour, short: "2d", words: "2 days", about: "3 days", whole: "71h"},
 	} {
-		got, want := [...]string{Short(c.d), Words(c.d), About(c.d), Whole(c.d)}, [...]string{c.short, c.words, c.about, c.whole}
+		got := [...]string{duration.Short(c.d), duration.Words(c.d), duration.About(c.d), duration.Whole(c.d)}
+		want := [...]string{c.short, c.words, c.about, c.whole}
 		if got != want {
 			t.Errorf("%v: got %q, want %q", c.d, got, want)
 		}

@@ -77,6 +77,7 @@ func inHours(d time.Duration) string {
 	return exactly(d.Round(time.Hour))
 }
 
+// exactly is duration.Format without days. Release 1.2 stores this form, and controllers of both releases must store the same.
 func exactly(d time.Duration) string {
 	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
 }
