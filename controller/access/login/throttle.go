@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/ratelimit"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -40,7 +41,7 @@ type throttle struct {
 	mu       sync.Mutex
 	total    int
 	pending  map[string]int
-	failures map[string]*rate.Limiter
+	failures ratelimit.Buckets
 	// unknown holds locks for names without a user, so that a lock does not reveal which names exist.
 	unknown map[string]Lock
 }
@@ -58,7 +59,7 @@ func (t *throttle) enter(address string, now time.Time) (leave func(), err error
 	key := network(address)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if limit := t.failures[key]; limit != nil && limit.TokensAt(now) < 1 {
+	if limit := t.failuresOf(key); limit.TokensAt(now) < 1 {
 		wait := time.Duration(2-limit.TokensAt(now)) * time.Second
 		return nil, fault.New(fault.Exhausted, "too-many-failures", "too many logins from %s have failed", address).
 			Do("try again in %s", wait).After(wait)
@@ -81,13 +82,11 @@ func (t *throttle) enter(address string, now time.Time) (leave func(), err error
 
 // fail charges a failure to an address. Attempts that were in progress together leave it in debt.
 func (t *throttle) fail(address string, now time.Time) {
-	key := network(address)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.failures[key] == nil {
-		putBounded(&t.failures, key, rate.NewLimiter(1, failureBurst))
-	}
-	t.failures[key].ReserveN(now, 1)
+	t.failuresOf(network(address)).ReserveN(now, 1)
+}
+
+func (t *throttle) failuresOf(network string) *rate.Limiter {
+	return t.failures.Of(network, 1, failureBurst)
 }
 
 func (t *throttle) unknownLock(id string) Lock {

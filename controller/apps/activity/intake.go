@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/ratelimit"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -54,14 +55,10 @@ var Events = []events.Type{eventObserve, eventLogin, eventDeny, eventRole}
 type Intake struct {
 	feature.Env
 
-	mu sync.Mutex
-	// budgets are by cluster and type.
-	budgets map[[2]string]*budget
-}
-
-type budget struct {
-	*rate.Limiter
-	warned time.Time
+	// budgets and warned are by cluster and type.
+	budgets ratelimit.Buckets
+	mu      sync.Mutex
+	warned  map[string]time.Time
 }
 
 // RecordEvents writes a node's events to the audit log. Above the rate it refuses them, and the agent keeps counting.
@@ -111,14 +108,8 @@ func (in *Intake) RecordEvents(ctx context.Context, node string, r *agentv1.Repo
 func (in *Intake) admit(cluster string, kind events.Type, all []*agentv1.SecurityEvent) (warn *agentv1.SecurityEvent, err error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	key, now := [2]string{cluster, kind.Name}, in.Clock.Now()
-	if in.budgets == nil {
-		in.budgets = map[[2]string]*budget{}
-	}
-	if in.budgets[key] == nil {
-		in.budgets[key] = &budget{Limiter: rate.NewLimiter(rate.Every(eventEvery), eventBurst)}
-	}
-	b := in.budgets[key]
+	key, now := cluster+" "+kind.Name, in.Clock.Now()
+	b := in.budgets.Of(key, rate.Every(eventEvery), eventBurst)
 	if b.TokensAt(now) < 1 {
 		return nil, fault.New(fault.Exhausted, "too-many-events", "the cluster has reported too many events of type %s", kind.Name).
 			Do("add up equal events, and send them later")
@@ -130,10 +121,13 @@ func (in *Intake) admit(cluster string, kind events.Type, all []*agentv1.Securit
 			warn = e
 		}
 	}
-	if total < manyFailures || now.Sub(b.warned) < warnEvery {
+	if total < manyFailures || now.Sub(in.warned[key]) < warnEvery {
 		return nil, nil
 	}
-	b.warned = now
+	if in.warned == nil {
+		in.warned = map[string]time.Time{}
+	}
+	in.warned[key] = now
 	return warn, nil
 }
 

@@ -10,6 +10,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"golang.org/x/time/rate"
+
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/target"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
@@ -33,7 +35,7 @@ func (s *Scanner) run(ctx context.Context, job *jobs.Run) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &runner{Scanner: s, scan: scan, job: job, pace: newLimiter(scan.Rate), scope: scan.scope()}
+	r := &runner{Scanner: s, scan: scan, job: job, pace: rate.NewLimiter(rate.Limit(scan.Rate), burstOf(scan.Rate)), scope: scan.scope()}
 	if err := r.record(ctx, &clusterv1.RecordScan{}, tally); err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"sync"
 	"syscall"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/target"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/ratelimit"
 	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -73,8 +73,8 @@ type Scanner struct {
 	Clock   clockwork.Clock
 	Network Network
 
-	// limiters holds a *rate.Limiter for each allowed range, by name. All runs on this controller share it.
-	limiters sync.Map
+	// limiters holds a bucket for each allowed range, by name. All runs on this controller share it.
+	limiters ratelimit.Buckets
 }
 
 // Kind returns the kind of job that runs a scan.
@@ -168,16 +168,8 @@ func (s *Scanner) StartDue(ctx context.Context) error {
 }
 
 func (s *Scanner) limiter(r Range) *rate.Limiter {
-	stored, _ := s.limiters.LoadOrStore(r.Name(), newLimiter(r.MaxRate))
-	l := stored.(*rate.Limiter)
-	if l.Limit() != rate.Limit(r.MaxRate) {
-		l = newLimiter(r.MaxRate)
-		s.limiters.Store(r.Name(), l)
-	}
-	return l
+	return s.limiters.Of(r.Name(), rate.Limit(r.MaxRate), burstOf(r.MaxRate))
 }
 
-// newLimiter allows bursts of 10 ms, because timers are too coarse to space out a high rate.
-func newLimiter(perSecond int) *rate.Limiter {
-	return rate.NewLimiter(rate.Limit(perSecond), 1+perSecond/100)
-}
+// burstOf allows bursts of 10 ms, because timers are too coarse to space out a high rate.
+func burstOf(perSecond int) int { return 1 + perSecond/100 }

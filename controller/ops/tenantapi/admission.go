@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/ratelimit"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -122,37 +123,24 @@ const burstSeconds = 5
 
 // limiter holds a token bucket for each tenant that has a rate limit.
 type limiter struct {
-	mu      sync.Mutex
-	buckets map[string]*bucket
-}
+	buckets ratelimit.Buckets
 
-type bucket struct {
-	*rate.Limiter
-	refused uint64
+	mu       sync.Mutex
+	refusals map[string]uint64
 }
 
 func (l *limiter) take(t tenant.Tenant, now time.Time) error {
 	perSecond := t.Quota.RequestsPerSecond
-	if perSecond == 0 {
+	if perSecond == 0 || l.buckets.Of(t.ID, rate.Limit(perSecond), burstSeconds*int(perSecond)).AllowN(now, 1) {
 		return nil
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.buckets == nil {
-		l.buckets = map[string]*bucket{}
+	if l.refusals == nil {
+		l.refusals = map[string]uint64{}
 	}
-	b := l.buckets[t.ID]
-	if b == nil {
-		b = &bucket{}
-		l.buckets[t.ID] = b
-	}
-	if b.Limiter == nil || b.Limit() != rate.Limit(perSecond) {
-		b.Limiter = rate.NewLimiter(rate.Limit(perSecond), burstSeconds*int(perSecond))
-	}
-	if b.AllowN(now, 1) {
-		return nil
-	}
-	b.refused++
+	l.refusals[t.ID]++
 	return fault.New(fault.Exhausted, "tenant-rate-limit", "tenant %s has exceeded its limit of requests per second (%d)", t.ID, perSecond).
 		Do("retry in a second, or ask an administrator of the system to raise the limit").After(time.Second)
 }
@@ -161,8 +149,5 @@ func (l *limiter) take(t tenant.Tenant, now time.Time) error {
 func (l *limiter) refused(id string) uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if b := l.buckets[id]; b != nil {
-		return b.refused
-	}
-	return 0
+	return l.refusals[id]
 }

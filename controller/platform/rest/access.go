@@ -19,6 +19,7 @@ import (
 	"github.com/jonboulle/clockwork"
 	"golang.org/x/time/rate"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/ratelimit"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -172,43 +173,18 @@ func tooMany(w http.ResponseWriter, wait time.Duration) error {
 	return fault.New(fault.Exhausted, "rate-limit", "too many requests").Do("ask again in %d s", secs)
 }
 
-// callers holds a token bucket for each caller. Idle callers are evicted when the map is full.
+// callers holds a token bucket for each caller, and counts its open watches.
 type callers struct {
-	mu     sync.Mutex
-	limits Limits
-	clock  clockwork.Clock
-	all    map[string]*bucket
-}
+	limits  Limits
+	clock   clockwork.Clock
+	buckets ratelimit.Buckets
 
-type bucket struct {
-	limit   *rate.Limiter
-	seen    time.Time
-	watches int
+	mu      sync.Mutex
+	watches map[string]int
 }
-
-const maxCallers = 10_000
 
 func newCallers(l Limits, c clockwork.Clock) *callers {
-	return &callers{limits: l, clock: c, all: map[string]*bucket{}}
-}
-
-func (c *callers) get(key string, now time.Time) *bucket {
-	b := c.all[key]
-	if b == nil {
-		if len(c.all) >= maxCallers {
-			for k, old := range c.all {
-				if old.watches == 0 && now.Sub(old.seen) > time.Minute {
-					delete(c.all, k)
-				}
-			}
-		}
-		b = &bucket{limit: rate.NewLimiter(rate.Limit(c.limits.PerSecond), c.limits.Burst)}
-		if len(c.all) < maxCallers {
-			c.all[key] = b
-		}
-	}
-	b.seen = now
-	return b
+	return &callers{limits: l, clock: c, watches: map[string]int{}}
 }
 
 // take removes one token from the caller's bucket. If the bucket is empty, it returns how long to wait.
@@ -216,7 +192,7 @@ func (c *callers) take(key string) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.Now()
-	res := c.get(key, now).limit.ReserveN(now, 1)
+	res := c.buckets.Of(key, rate.Limit(c.limits.PerSecond), c.limits.Burst).ReserveN(now, 1)
 	wait := res.DelayFrom(now)
 	if wait > 0 {
 		res.CancelAt(now)
@@ -228,15 +204,17 @@ func (c *callers) take(key string) time.Duration {
 func (c *callers) openWatch(key string) (done func(), err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	b := c.get(key, c.clock.Now())
-	if b.watches >= c.limits.Watches {
-		return nil, errTooManyWatches(b.watches)
+	if open := c.watches[key]; open >= c.limits.Watches {
+		return nil, errTooManyWatches(open)
 	}
-	b.watches++
+
+	c.watches[key]++
 	return func() {
 		c.mu.Lock()
-		b.watches--
-		c.mu.Unlock()
+		defer c.mu.Unlock()
+		if c.watches[key]--; c.watches[key] == 0 {
+			delete(c.watches, key)
+		}
 	}, nil
 }
 

@@ -19,7 +19,7 @@ type polynomial [256]uint32
 
 // consistent reports whether the parts of an expanded key (FIPS 204, algorithm 24) match. It checks the hash of the
 // public key, the range of the secret vectors, and t0, which is derived from them. A test signature would not do: a key
-// with a wrong t0 signs correctly most of the time.
+// with a wrong t0 signs correctly most of the time. circl cannot check it: it computes t0 for the public key, but discards it.
 func (s shape) consistent(raw, public []byte) bool {
 	const head = 32 + 32 + 64
 	if hash := sha3.SumSHAKE256(public, 64); !bytes.Equal(hash, raw[64:head]) {

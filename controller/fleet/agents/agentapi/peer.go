@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/fleetdb"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
+	"github.com/cassandra-security-manager/csm/controller/platform/ratelimit"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
@@ -178,43 +178,11 @@ func (s *Server) toFault(ctx context.Context, method string, panicked any, err e
 }
 
 // limits holds a token bucket for each peer.
-type limits struct {
-	mu   sync.Mutex
-	held map[string]*rate.Limiter
-}
+type limits struct{ buckets ratelimit.Buckets }
 
-// maxLimiters bounds the memory that unauthenticated peers can consume.
-const maxLimiters = 20000
-
-func (l *limits) allow(key string, now time.Time, perSecond float64, burst int) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	b, ok := l.held[key]
-	if !ok {
-		l.makeRoom(now)
-		b = rate.NewLimiter(rate.Limit(perSecond), burst)
-		l.held[key] = b
-	}
-	if !b.AllowN(now, 1) {
+func (l *limits) allow(key string, now time.Time, perSecond rate.Limit, burst int) error {
+	if !l.buckets.Of(key, perSecond, burst).AllowN(now, 1) {
 		return fault.New(fault.Exhausted, "too-many-calls", "too many calls from this peer").Do("wait a few seconds, with jitter")
 	}
 	return nil
-}
-
-// makeRoom deletes the full buckets, which hold no information. If that is not enough, it deletes all buckets.
-func (l *limits) makeRoom(now time.Time) {
-	if l.held == nil {
-		l.held = map[string]*rate.Limiter{}
-	}
-	if len(l.held) < maxLimiters {
-		return
-	}
-	for k, b := range l.held {
-		if b.TokensAt(now) >= float64(b.Burst()) {
-			delete(l.held, k)
-		}
-	}
-	if len(l.held) >= maxLimiters {
-		clear(l.held)
-	}
 }

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"strconv"
 	"testing"
 	"time"
 
@@ -50,35 +49,18 @@ func TestAHandlersFailureReachesTheAgentAndOnlyADefectIsLogged(t *testing.T) {
 	}
 }
 
-func TestACrowdOfPeersFillsNoMemoryAndFreesNoLimitedPeer(t *testing.T) {
+func TestAPeerAboveItsLimitIsRefused(t *testing.T) {
 	var l limits
 	now := time.Unix(0, 0)
-	crowd := func(from, to int) {
-		for i := from; i < to; i++ {
-			if err := l.allow(strconv.Itoa(i), now, 1, 1); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	greedy := func() error { return l.allow("greedy", now, 0.001, 1) }
 
-	if err := greedy(); err != nil {
+	if err := l.allow("greedy", now, 1, 1); err != nil {
 		t.Fatal(err)
 	}
-	crowd(0, 10)
-	now = now.Add(time.Second)
-	crowd(10, 11)
-	if got, want := len(l.held), 12; got != want {
-		t.Fatalf("got %d buckets, want %d: a new peer must not cost a sweep", got, want)
-	}
-
-	crowd(11, maxLimiters)
-	if got := greedy(); !fault.HasReason(got, "too-many-calls") {
+	if got := l.allow("greedy", now, 1, 1); !fault.HasReason(got, "too-many-calls") {
 		t.Errorf("got %v, want too-many-calls", got)
 	}
-	crowd(maxLimiters, maxLimiters+20)
-	if got := len(l.held); got > maxLimiters {
-		t.Errorf("got %d buckets, want at most %d", got, maxLimiters)
+	if err := l.allow("another", now, 1, 1); err != nil {
+		t.Errorf("another peer got %v, want no error", err)
 	}
 }
 

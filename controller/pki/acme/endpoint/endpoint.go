@@ -97,7 +97,7 @@ type handler func(context.Context, *request) (response, error)
 
 // Register adds the paths below /acme/. The API's rate limit applies to each account, and to each address without one.
 func (e *Endpoint) Register(a *rest.API) {
-	e.limiter = newLimiter(a.Limits.PerSecond, a.Limits.Burst, a.Clock)
+	e.limiter = &limiter{perSecond: a.Limits.PerSecond, burst: a.Limits.Burst, clock: a.Clock}
 	for _, route := range []struct {
 		method, path string
 		handle       handler
