@@ -34,10 +34,11 @@ PACKAGES = $(shell CGO_ENABLED=0 go list -tags components ./... | grep -v /proto
 .DEFAULT_GOAL := help
 .PHONY: help setup build programs pkcs11 cross packages packages-pkcs11 run test test-e2e test-packages test-full model mutants race race-node race-full fuzz lint vuln proto proto-fresh java openapi generate web web-check screenshots diagrams bench bench-full drill-rotation drill-hsm drill-region faults contract conformance clean
 
-help: ## list the targets
-	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
+# A target's text follows ## if it is for daily work, and ### otherwise.
+help: ## list these targets (ALL=1: also those for integrations, drills and single checks)
+	@grep -hE '^[a-z0-9-]+:.* $(if $(ALL),#+,##) ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-17s %s\n", $$1, $$2}'
 
-setup: ## install what any test needs, or name the command that does
+setup: ### install what any test needs, or name the command that does
 	@test/setup.sh full
 
 build: programs cross ## the three programs into build/bin, and the agent for linux/arm64 and windows/amd64 (FIPS=1: in FIPS 140-3 mode)
@@ -100,7 +101,7 @@ images: ## container images, with SBOMs and a vulnerability report in build/imag
 		$(IMAGE_ENV) deploy/images/sbom.sh $$arch build/images $(IMAGES); \
 	done
 
-test-images: setup ## build the images on local bases, and run them under podman, and the trial under Docker (root)
+test-images: setup ### build the images on local bases, and run them under podman, and the trial under Docker (root)
 	CSM_TEST_FULL=1 $(TEST) -timeout 60m -count=1 ./test/interop/images
 
 # On a terminal the demonstration stays up until Ctrl-C. STAY=1 and STAY=0 decide that themselves.
@@ -115,61 +116,56 @@ run: ## secure a real Cassandra ring under load, and renew a certificate after t
 # Lint vets, so tests do not. A fixed seed keeps random walks from failing an unrelated change; test-full draws new ones.
 TEST  = $(GO) test -vet=off
 FIXED = RAPID_SEED=$${RAPID_SEED:-1}
-# The tiers are described in CONTRIBUTING.md. test-slow runs all of IN_PROCESS but CORE.
+# The tiers are described in CONTRIBUTING.md.
 IN_PROCESS = ./agent/... ./controller/... ./shared/... ./protocol/... ./packaging/... ./test/checks/... \
 	./test/cmd/... ./test/harness/... ./test/faults ./test/model/placement ./test/model/mutants ./test/model/replicas \
 	./test/model/securing ./test/interop/conformance
-# make test takes the core: what a certificate passes from its CA to Cassandra's ports, securing, and the replicated state.
-CORE = $(addprefix ./agent/,cassandra/... connection guard join links node/... probe relaunch restart selfcheck setup state supervisor survey yamledit) \
-	$(addprefix ./controller/fleet/,. agentapi move protection ring rollout rotation/phases) \
-	$(addprefix ./controller/,pki/authority pki/issuance pki/revocation platform/consensus/wal platform/state access/rbac) \
-	$(addprefix ./shared/,pki/algorithm host/atomicfile pki/certificate pki/identity pki/keystore cassandra/nodeconfig pki/validation) \
-	./shared/cassandra/cql ./shared/cassandra/jmx ./shared/cassandra/probe ./shared/cassandra/topology ./test/checks/documents
-TESTED = $(GO) list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}'
-QUICK  = $$($(TESTED) $(CORE))
-SLOW   = $$($(TESTED) $(IN_PROCESS) | grep -vxF "$$($(TESTED) $(CORE) ./test/checks/alerts)")
+# make test takes the folders whose code can harm a cluster, and of their tests those that need only Go.
+CORE = ./agent/... ./controller/fleet/... ./controller/apps/... ./controller/pki/... ./controller/platform/consensus/... \
+	./controller/platform/state/... ./shared/cassandra/... ./shared/pki/... ./shared/host/... ./test/checks/documents
+TESTED = $(GO) list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}{{end}}'
+PATHS  = cut -d' ' -f1
+QUICK  = $$($(TESTED) -tags= $(CORE) | $(PATHS))
+# The packages that have a test which make test leaves out
+SLOW   = $$($(TESTED) $(IN_PROCESS) | grep -vxF "$$($(TESTED) -tags= $(CORE); $(TESTED) ./test/checks/alerts)" | $(PATHS))
 # The README's trial, which make test runs
 TRIAL = TestThreeCommandsSecureAStockCassandra
 E2E   = ./test/checks/alerts ./test/model ./test/e2e/...
 
-test: ## the quick tests of the core, the checks of the docs, and the README's trial on a real Cassandra
+test: ## the quick tests of all code that can harm a cluster, the checks of the docs, and the README's trial on a real Cassandra
 	@test/setup.sh run
 	@$(FIXED) test/quick.sh $(TRIAL) $(QUICK)
 
 # JOBS runs tests and targets side by side: see test/cmd/jobs/README.md.
 JOBS = build/tools/jobs -only '$(value ONLY)' $(if $(LIST),-list)
 
-.PHONY: job-runner test-slow test-changed
+.PHONY: job-runner test-changed
 job-runner:
 	@$(GO) build -o build/tools/ ./test/cmd/jobs
 
-test-slow: job-runner ## the other tests in process: side features, every command, rotations, real timers, the contract of the releases
+test-changed: job-runner ## the tests in process that the uncommitted changes can affect (SINCE=main: all changes of a branch)
 	@test/setup.sh test
-	@$(FIXED) $(JOBS) -dir build/test-slow -short "$(SLOW)" -since '$(SINCE)'
+	@$(FIXED) $(JOBS) -dir build/test-changed -short "$$($(TESTED) $(IN_PROCESS) | $(PATHS) | grep -v /test/checks/alerts)" -since '$(or $(SINCE),HEAD)'
 
-test-changed: job-runner ## those tests of test and test-slow that the uncommitted changes can affect (SINCE=main: all changes of a branch)
-	@test/setup.sh test
-	@$(FIXED) $(JOBS) -dir build/test-slow -short "$$($(TESTED) $(IN_PROCESS) | grep -v /test/checks/alerts)" -since '$(or $(SINCE),HEAD)'
-
-test-e2e: job-runner ## test-slow, the models, and the main promises on real programs and components (root; BESIDE names targets to run meanwhile)
+test-e2e: job-runner ## the other tests in process, the models, and the main promises on real programs and components (root; BESIDE names targets to run meanwhile)
 	@test/setup.sh e2e
 	@$(FIXED) $(JOBS) -dir build/test-e2e -short "$(SLOW)" -long '$(E2E)' -skip $(TRIAL) -make '$(BESIDE)' -since '$(SINCE)'
 
-test-packages: setup ## install, upgrade, downgrade, remove and purge under a real systemd (root, systemd-nspawn, debootstrap), with a real Cassandra
+test-packages: setup ### install, upgrade, downgrade, remove and purge under a real systemd (root, systemd-nspawn, debootstrap), with a real Cassandra
 	CSM_TEST_FULL=1 $(TEST) -timeout 75m -count=1 -run 'UnderSystemd|TheCollection' ./test/e2e/packages
 
 .PHONY: operator-image test-kubernetes
-operator-image: ## the container image of the Kubernetes operator (PACKAGE_ARCH=amd64|arm64); needs docker or podman
+operator-image: ### the container image of the Kubernetes operator (PACKAGE_ARCH=amd64|arm64); needs docker or podman
 	cd deploy/operator && GOOS=linux GOARCH=$(PACKAGE_ARCH) $(GO) build -ldflags "-s -w" -o ../../build/operator/csm-operator .
 	$(ENGINE) build --file deploy/operator/Containerfile --platform linux/$(PACKAGE_ARCH) --tag $(IMAGE_PREFIX)csm-operator:$(VERSION) build/operator
 
-test-kubernetes: ## the Helm charts, securing rings in pods, the operator and cert-manager on a real kubelet (root, micromamba)
+test-kubernetes: ### the Helm charts, securing rings in pods, the operator and cert-manager on a real kubelet (root, micromamba)
 	@test/setup.sh kubernetes
 	cd deploy/operator && $(GO) build -o /dev/null . && $(TEST) ./...
 	CSM_TEST_FULL=1 $(TEST) -timeout 150m -count=1 -v ./test/interop/kubernetes
 
 .PHONY: sdks install-terraform test-sdks test-terraform test-integrations lint-deploy
-sdks: $(foreach language,python java typescript,build/sdk/$(language)/packed) ## the Go SDK's generated code, and the packages for Python, Java and TypeScript into build/sdk
+sdks: $(foreach language,python java typescript,build/sdk/$(language)/packed) ### the Go SDK's generated code, and the packages for Python, Java and TypeScript into build/sdk
 	$(GO) run ./deploy/sdk/generate
 
 build/sdk/%/packed: protocol/rest/openapi.yaml $(shell find deploy/sdk -type f -not -path '*/node_modules/*')
@@ -178,40 +174,40 @@ build/sdk/%/packed: protocol/rest/openapi.yaml $(shell find deploy/sdk -type f -
 	@touch $@
 
 TERRAFORM_PLUGINS ?= $(HOME)/.terraform.d/plugins
-install-terraform: ## build the provider for Terraform and OpenTofu into ~/.terraform.d/plugins
+install-terraform: ### build the provider for Terraform and OpenTofu into ~/.terraform.d/plugins
 	cd deploy/terraform && $(BUILD) -buildvcs=false -o "$(TERRAFORM_PLUGINS)/csm.internal/csm/csm/$(RELEASE)/$$(go env GOOS)_$$(go env GOARCH)/terraform-provider-csm$$(go env GOEXE)" .
 
-test-sdks: sdks ## the example of each SDK against a real controller
+test-sdks: sdks ### the example of each SDK against a real controller
 	cd deploy/sdk/go && $(TEST) ./...
 	CSM_TEST_FULL=1 $(TEST) -count=1 -timeout 30m -run TestSDK ./test/e2e/integrations
 
-test-terraform: ## the provider with OpenTofu and Terraform against a real controller (needs micromamba)
+test-terraform: ### the provider with OpenTofu and Terraform against a real controller (needs micromamba)
 	@test/setup.sh test
 	cd deploy/terraform && $(TEST) ./...
 	CSM_TEST_FULL=1 $(TEST) -count=1 -timeout 30m ./test/interop/terraform
 
-test-integrations: test-sdks test-terraform test-images test-kubernetes test-pipelines ## SDKs, Terraform, images, Kubernetes and pipelines (root)
+test-integrations: test-sdks test-terraform test-images test-kubernetes test-pipelines ### SDKs, Terraform, images, Kubernetes and pipelines (root)
 
 .PHONY: kms test-kms
-kms: ## csm-kms into build/bin: the optional seal for AWS KMS, Google Cloud KMS and Azure Key Vault
+kms: ### csm-kms into build/bin: the optional seal for AWS KMS, Google Cloud KMS and Azure Key Vault
 	cd deploy/kms && $(BUILD) -o $(CURDIR)/$(BIN)/csm-kms .
 
 # The cloud SDKs take minutes to compile, so only test-full builds and checks this module.
-test-kms: kms ## vet, staticcheck and tests of csm-kms; `make test-full ONLY=kms` also runs it against an emulator of AWS
+test-kms: kms ### vet, staticcheck and tests of csm-kms; `make test-full ONLY=kms` also runs it against an emulator of AWS
 	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ honnef.co/go/tools/cmd/staticcheck
 	cd deploy/kms && go vet ./... && "$(CURDIR)/build/tools/staticcheck" ./... && $(TEST) ./...
 
-lint-deploy: ## vet and staticcheck for each Go module in deploy/ but kms
+lint-deploy: ### vet and staticcheck for each Go module in deploy/ but kms
 	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ honnef.co/go/tools/cmd/staticcheck
 	@for module in $$(find deploy -name go.mod -not -path 'deploy/kms/*' -exec dirname {} \;); do \
 		echo "$$module"; (cd "$$module" && go vet ./... && "$(CURDIR)/build/tools/staticcheck" ./...) || exit; \
 	done
 
-model: setup ## search the models of install and rotation, the largest too; prints the outage behind each gate
+model: setup ### search the models of install and rotation, the largest too; prints the outage behind each gate
 	CSM_TEST_FULL=1 $(GO) test -timeout 30m -count=1 -v ./test/model
 
 .PHONY: test-pipelines
-test-pipelines: ## the GitHub Action, the GitLab component and the Jenkins step against a real controller, and actionlint
+test-pipelines: ### the GitHub Action, the GitLab component and the Jenkins step against a real controller, and actionlint
 	CSM_TEST_FULL=1 $(GO) test -timeout 20m -count=1 ./test/interop/pipelines
 
 mutants: ## take each safety check out in turn: a test must notice (MUTANTS, NEW=1, TESTS, UPDATE=1: see test/model/mutants/README.md)
@@ -239,7 +235,7 @@ RACE_FEATURES = platform/events platform/jobs platform/stored/... keys/tlsticket
 RACE = $(addprefix ./controller/,$(RACE_FEATURES)) ./shared/... ./agent/node/... ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
 	./controller/platform/consensus/wal
 
-race: ## the race detector over the packages that are quick under it
+race: ### the race detector over the packages that are quick under it
 	@CGO_ENABLED=1 $(LESS_GC) $(GO) list -race -test -export $(RACE) >/dev/null
 	CGO_ENABLED=1 $(TEST) -race -short -timeout 15m -p 1 $(RACE)
 
@@ -247,10 +243,10 @@ race: ## the race detector over the packages that are quick under it
 race-node:
 	CGO_ENABLED=1 $(LESS_GC) $(TEST) -race -short -timeout 15m -ldflags '-s -w' ./agent/node
 
-race-full: ## the race detector over every package but the real ring (half an hour)
+race-full: ### the race detector over every package but the real ring (half an hour)
 	CGO_ENABLED=1 $(TEST) -race -short -timeout 60m -p 1 $$($(GO) list ./... | grep -v -e /protocol/ -e /test/)
 
-fuzz: ## a short fuzz of every parser of outside input (FUZZTIME=10s); `test/fuzz.sh 1m all` guides each by coverage
+fuzz: ### a short fuzz of every parser of outside input (FUZZTIME=10s); `test/fuzz.sh 1m all` guides each by coverage
 	@test/fuzz.sh $${FUZZTIME:-10s}
 
 lint: analyse lint-deploy lint-generated ## gofmt, vet, staticcheck, golangci-lint, buf lint, freshness of generated code
@@ -278,23 +274,23 @@ analyse:
 	@$(TOOL) staticcheck $(PACKAGES)
 	$(WITH_CGO) $(TOOL) staticcheck $(CGO_PACKAGES)
 
-vuln: ## known vulnerabilities of the dependencies (VULNDB=https://vuln.go.dev for today's reports)
+vuln: ### known vulnerabilities of the dependencies (VULNDB=https://vuln.go.dev for today's reports)
 	@go run ./test/checks/vuln -db "$(VULNDB)"
 
 proto-tools:
 	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ google.golang.org/protobuf/cmd/protoc-gen-go google.golang.org/grpc/cmd/protoc-gen-go-grpc
 	@$(BUF) --version >/dev/null
 
-proto: proto-tools ## generate code from protocol/**.proto
+proto: proto-tools ### generate code from protocol/**.proto
 	cd protocol && PATH="$(CURDIR)/build/tools:$$PATH" $(BUF) generate
 
 proto-fresh: proto
 	@git diff --exit-code --stat -- protocol || { echo "generated code is stale: run make proto and commit"; exit 1; }
 
-java: setup ## compile the agent's client of JMX (a test says when it is stale)
+java: setup ### compile the agent's client of JMX (a test says when it is stale)
 	$(GO) test ./agent/reload -run MadeOfItsSource -update
 
-openapi: ## write protocol/rest/openapi.yaml from the code (a test says when it is stale)
+openapi: ### write protocol/rest/openapi.yaml from the code (a test says when it is stale)
 	$(TEST) ./controller/server -run OpenAPI -update
 	$(GO) run ./deploy/sdk/generate
 
@@ -313,11 +309,11 @@ web: $(NODE_MODULES) ## build the web interface into controller/web/dist, which 
 web-check: $(NODE_MODULES) ## types, linter and unit tests of the web interface, and whether its built files are current
 	cd controller/web && npm run check
 
-screenshots: ## write the pictures of the README into docs/images
+screenshots: ### write the pictures of the README into docs/images
 	@test/setup.sh e2e
 	CSM_SCREENSHOTS=$(CURDIR)/docs/images CSM_TEST_FULL=1 $(TEST) -count=1 -timeout 30m -run Screenshots ./test/e2e/web
 
-diagrams: ## draw docs/images/*.svg from their .dot files (needs Graphviz; a test says when they are outdated)
+diagrams: ### draw docs/images/*.svg from their .dot files (needs Graphviz; a test says when they are outdated)
 	for source in docs/images/*.dot; do \
 		svg=$$(dot -Tsvg $$source) && printf '%s\n<!-- make diagrams: %s -->\n' "$$svg" "$$(sha256sum $$source)" >$${source%.dot}.svg || exit; \
 	done
@@ -330,11 +326,11 @@ bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.js
 	@$(BUILD) -tags "$(TAGS)" -o $(BIN)/ $(PROGRAMS) ./test/cmd/bench ./test/faults ./test/harness/fleetsim/cmd/fleetsim
 	@$(BENCH) -out build/bench.json -only "$(ONLY)"
 
-bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals at once: half an hour or more, into build/bench-full.json
+bench-full: bench ### bench, and the figures of 10,000 agents and 30,000 renewals at once: half an hour or more, into build/bench-full.json
 	@$(BENCH) -out build/bench-full.json -only large-fleet,storm
 
 .PHONY: drill-renewal
-drill-renewal: ## renew a real ring of three under load, past killed agents, spoiled keystores and a lost quorum (STAY=1 keeps it up)
+drill-renewal: ### renew a real ring of three under load, past killed agents, spoiled keystores and a lost quorum (STAY=1 keeps it up)
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/ringdrill
 	@exec $(BIN)/ringdrill -bin $(BIN) $(STAYING)
 
@@ -349,11 +345,11 @@ drill-secure: ## secure a stock ring of three with host names under load, past a
 	@exec $(BIN)/securedrill -bin $(BIN)
 
 .PHONY: drill-life
-drill-life: ## keep a secured ring secured under load: new and replaced nodes, old files, the default superuser, a second data centre
+drill-life: ### keep a secured ring secured under load: new and replaced nodes, old files, the default superuser, a second data centre
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/lifedrill
 	@exec $(BIN)/lifedrill -bin $(BIN)
 
-drill-hsm: ## make every CA in HSMs, then lose, hang, slow down and empty them while certificates are issued (3 minutes)
+drill-hsm: ### make every CA in HSMs, then lose, hang, slow down and empty them while certificates are issued (3 minutes)
 	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./test/cmd/hsmdrill
 	@test/setup.sh test
 	@$(MAKE) pkcs11
@@ -362,20 +358,20 @@ drill-hsm: ## make every CA in HSMs, then lose, hang, slow down and empty them w
 SEED  ?= 1
 SEEDS ?= 1
 AT_ONCE ?= 1
-faults: ## real controllers under generated faults: SEEDS=20 runs that many, SEED=17 repeats one (root; a minute each)
+faults: ### real controllers under generated faults: SEEDS=20 runs that many, SEED=17 repeats one (root; a minute each)
 	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./test/faults
 	@exec $(BIN)/faults -bin $(BIN) -seed $(SEED) -seeds $(SEEDS) -at-once $(AT_ONCE)
 
-drill-region: ## lose the region of the leader, then another one, while certificates are issued (4 minutes)
+drill-region: ### lose the region of the leader, then another one, while certificates are issued (4 minutes)
 	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./agent/cmd/csm-agent ./test/harness/fleetsim/cmd/fleetsim ./test/cmd/regiondrill
 	@test/setup.sh e2e
 	@exec $(BIN)/regiondrill -bin $(BIN)
 
-contract: ## record what a release promises (COMMIT=v1.2.0)
+contract: ### record what a release promises (COMMIT=v1.2.0)
 	go run ./test/checks/contract/record $(COMMIT)
 
 # The second suite is a module of its own; -mod=mod lets it follow the versions of ours.
-conformance: ## verify the certificates of NIST PKITS and BetterTLS, and print the score of each suite
+conformance: ### verify the certificates of NIST PKITS and BetterTLS, and print the score of each suite
 	@$(GO) test -vet=off -count=1 -v ./test/interop/conformance
 	@cd test/interop/conformance/bettertls && $(GO) run -mod=mod .
 

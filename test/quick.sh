@@ -9,10 +9,10 @@ shift
 echo "testing $# packages, and the README's trial on a real Cassandra"
 go run ./test/harness/ring/prepare
 
-# The tests themselves run with all threads, and collect their garbage.
+# Without the build tag, they need only Go. The tests themselves run with all threads, and collect their garbage.
 in_process() {
   . test/compilers.env
-  go test -vet=off -short -timeout 15m -p 3 -exec 'env -u GOMAXPROCS -u GOMEMLIMIT GOGC=400' "$@"
+  go test -tags= -vet=off -short -timeout 15m -p 3 -exec 'env -u GOMAXPROCS -u GOMEMLIMIT GOGC=400' "$@"
 }
 
 # A pipeline, because Ctrl-C would not reach a job in the background.
