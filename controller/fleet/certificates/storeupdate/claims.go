@@ -212,8 +212,9 @@ func mayRunInParallel(a *state.Apply, n fleetdb.Node, s fleetdb.Store, r *agentv
 	return r.Kind == agentv1.MoveKind_MOVE_KIND_RENEW && s.Expired(a.Now)
 }
 
-// checkNoBlocker refuses while another node of the cluster is moving, or has moved and is not proved. A lapsed claim that was
-// issued a certificate counts as not proved, because it is unknown what that node serves.
+// checkNoBlocker refuses while another node of the cluster is moving, or has moved and is not proved. Both nodes may hold the same
+// data, so two failed moves could cost a quorum. A lapsed claim that was issued a certificate counts as not proved, because it is
+// unknown what that node serves.
 func checkNoBlocker(ctx context.Context, q state.Querier, node, cluster string, now int64) error {
 	b, err := Blocker(ctx, q, node, cluster, now)
 	if err != nil || b == nil {

@@ -16,9 +16,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Guard runs in Apply before a certificate is recorded as issued. A node's certificate needs an open claim of that node
-// and may carry only the node's names. Guard records the leaf in the claim. An agent's identity certificate passes
-// while the agent is active. Certificates for neither a node nor an agent always pass.
+// Guard runs in Apply, in the transaction that records a certificate as issued. It does not trust the controller that signed, whose
+// view may be older than a freeze, a rejoin or the end of a claim.
+//
+// A node's certificate needs an open claim of that node and may carry only the node's names. Guard records the leaf in the claim. An
+// agent's identity certificate passes while the agent is active. Certificates for neither a node nor an agent always pass.
 func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	if c.GetNode() == "" {
 		return identityAllowed(a, c.GetIdentity())
@@ -92,7 +94,8 @@ func identityAllowed(a *state.Apply, spiffe string) error {
 	return err
 }
 
-// namesAllowed accepts only the node's current names, those that its cluster shares, and the SPIFFE ID of its full name.
+// namesAllowed accepts only the node's current names, those that its cluster shares, and the SPIFFE ID of its full name. With any
+// other name, the node could pose as another host.
 func namesAllowed(a *state.Apply, n fleetdb.Node, store string, names []*clusterv1.CertificateName) error {
 	var column string
 	if err := a.QueryRow(`SELECT names FROM nodes WHERE name = ?`, n.Name).Scan(&column); err != nil {

@@ -355,7 +355,8 @@ func (f Facts) gateReasons() (out []Reason) {
 	return out
 }
 
-// unavailableGate blocks if more than MaxUnavailable nodes are down or unproved. Moving nodes count against the width instead.
+// unavailableGate blocks if more than MaxUnavailable nodes are down or unproved, because a failed move could take a second replica
+// away. An unproved node counts as down, since its peers may refuse its new leaf. Moving nodes count against the width instead.
 func unavailableGate(f Facts) []Reason {
 	out := slices.Clone(f.Down)
 	for _, n := range f.Nodes {

@@ -25,8 +25,8 @@ const maxRefusals = 3
 // busy, or the node used up its hourly reload budget.
 var retriedRefusals = []string{"signer-busy", "reload-budget"}
 
-// MayMove lets a store of a rollout move if its wave is open, and checks every gate again at that moment. A scheduled
-// renewal needs no wave.
+// MayMove lets a store of a rollout move if its wave is open. It checks every gate again, because minutes may pass between the
+// opening of a wave and a claim, and a member may have gone down meanwhile. A scheduled renewal needs no wave.
 func (Gate) MayMove(a *state.Apply, m storeupdate.Moving) (owned bool, err error) {
 	r, err := liveRow(a.Context(), a.Querier(), m.Cluster)
 	if err != nil || r == nil {

@@ -157,6 +157,8 @@ func pausedGate(v View, _ string) []Reason {
 	return []Reason{{Cause: cause.Cause{Code: cause.RotationPaused}}}
 }
 
+// ringKnownGate blocks while too few nodes report the ring, or their reports differ. The other gates check only the members that are
+// known, so they would miss a member that lacks the new CA.
 func ringKnownGate(v View, _ string) (out []Reason) {
 	for _, d := range v.Doubts {
 		d.Cause.Case = cause.RotationNeeds
@@ -168,6 +170,8 @@ func ringKnownGate(v View, _ string) (out []Reason) {
 	return out
 }
 
+// enrolledGate blocks on a member without an agent that may act. Nothing would update its stores, so it would refuse each peer that
+// has a leaf of the new CA.
 func enrolledGate(_ View, m Member) *Reason {
 	switch {
 	case m.Node == "":
@@ -178,6 +182,8 @@ func enrolledGate(_ View, m Member) *Reason {
 	return nil
 }
 
+// upGate blocks on a member that is down, because it could start with the old truststore and refuse its peers. It does not guard
+// StepBack: a member that the rotation has cut off would block the rollback that repairs it.
 func upGate(_ View, m Member) *Reason {
 	if m.Up {
 		return nil
@@ -185,6 +191,7 @@ func upGate(_ View, m Member) *Reason {
 	return m.reason(m.whyNotUp())
 }
 
+// settledGate blocks while a member joins, leaves or moves, because the set of peers that must trust each other is changing.
 func settledGate(v View, m Member) *Reason {
 	if m.State == "normal" {
 		return nil
@@ -234,6 +241,8 @@ func reloadReasons(versions map[string]string) []Reason {
 	return nil
 }
 
+// signerGate blocks unless the CA can sign for another day. An issuer that expires halfway would leave the rotation unable to
+// finish.
 func signerGate(v View, _ string) []Reason {
 	if v.Signer == "" {
 		return nil
@@ -244,6 +253,8 @@ func signerGate(v View, _ string) []Reason {
 	return []Reason{{Cause: cause.Cause{Code: cause.CannotSign, Detail: v.Signer}}}
 }
 
+// installedGate blocks while a store lacks what it was told to install. Its node and the nodes that have moved on could refuse each
+// other.
 func installedGate(_ View, s Store) *cause.Cause {
 	if s.Behind {
 		return &cause.Cause{Code: cause.StoreBehind}
@@ -251,7 +262,8 @@ func installedGate(_ View, s Store) *cause.Cause {
 	return nil
 }
 
-// trustProved requires that each port has accepted a certificate of the new CA with the current files.
+// trustProved requires that each port has accepted a certificate of the new CA with the current files. A written truststore is not
+// enough, because a reload can fail silently. That node would then refuse each peer that has a new leaf.
 func trustProved(v View, s Store) *cause.Cause {
 	if v.Kind == Rekey { // the root is the same, so the new issuer is already trusted
 		return nil
@@ -267,6 +279,8 @@ func trustProved(v View, s Store) *cause.Cause {
 	return nil
 }
 
+// leafProved requires that each store was seen to serve a leaf of the new CA. Once the old anchors are withdrawn, peers refuse a
+// node that still serves its old leaf, for example after a reload that failed silently.
 func leafProved(_ View, s Store) *cause.Cause {
 	switch s.Leaf {
 	case phases.After:
@@ -277,6 +291,8 @@ func leafProved(_ View, s Store) *cause.Cause {
 	return &cause.Cause{Code: cause.LeafNotNew}
 }
 
+// leafBack is leafProved for a rollback. Once the new anchors are withdrawn, peers refuse a node that still serves a new leaf. The
+// rollback of a take-over keeps our anchors, so a node with an exception may keep our leaf.
 func leafBack(_ View, s Store) *cause.Cause {
 	if s.Stays && s.Leaf == phases.After {
 		return nil
@@ -290,6 +306,7 @@ func leafBack(_ View, s Store) *cause.Cause {
 	return &cause.Cause{Code: cause.LeafNotRestored}
 }
 
+// stillGate blocks while a store is changing. That move may still be rolled back, so it is unknown which files the node will have.
 func stillGate(_ View, s Store) *cause.Cause {
 	if s.Moving {
 		return &cause.Cause{Code: cause.StoreChanging}
@@ -320,6 +337,8 @@ func detailSuffix(text string) string {
 	return ": " + text
 }
 
+// clientsGate blocks the withdrawal of a CA while an application has only a certificate of that CA, and no exception. The nodes
+// would refuse its next connection.
 func clientsGate(v View, _ string) (out []Reason) {
 	for _, c := range v.Clients {
 		if !c.Named {

@@ -13,7 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// MoveGuard checks each claim against the gates in Apply, because a proof from the start of the phase can become invalid.
+// MoveGuard checks each claim against the gates in Apply, because a proof from the start of the phase can become invalid. For
+// example, an operator may restore an old truststore in the middle of the reissue. That node would refuse each peer that gets a new
+// leaf afterwards, so the next claim is refused.
 type MoveGuard struct{ gates Gates }
 
 var _ storeupdate.Gates = MoveGuard{}
@@ -54,7 +56,8 @@ func (g MoveGuard) MayMove(a *state.Apply, mv storeupdate.Moving) (owned bool, e
 	return false, nil
 }
 
-// checkWithoutRotation refuses the moves that only a rotation makes safe.
+// checkWithoutRotation refuses the moves that only a rotation makes safe. A request can outlive its rotation. It would then exchange
+// a leaf for one of another CA, while no gate checks that the peers trust that CA.
 func checkWithoutRotation(mv storeupdate.Moving) error {
 	if mv.Kind != agentv1.MoveKind_MOVE_KIND_TAKE_OVER && mv.Kind != agentv1.MoveKind_MOVE_KIND_GIVE_BACK {
 		return nil

@@ -214,7 +214,9 @@ func unseenClients(looks []ring.Look, speak map[string]bool) *Seen {
 	return &x
 }
 
-// canaryGate lets only one node get a new leaf until all its clients have reconnected to it.
+// canaryGate lets only one node get a new leaf until all its clients have reconnected to it. Drivers keep their connections open, so
+// only a new connection shows that a client trusts the new CA. A client that does not would otherwise lose every node at its next
+// start.
 func canaryGate(v View, who string) (out []Reason) {
 	switch {
 	case v.Phase != phases.Reissue:

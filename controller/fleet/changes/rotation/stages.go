@@ -53,6 +53,8 @@ func (v View) sweepsPairwise(m Member) bool {
 
 // needsSweep reports whether an emergency has yet to close a member's connections from before the retire. The count alone does not
 // show that, because it may be older than the member's last reload.
+//
+// The sweep follows the retire, because an intruder can replace a closed connection while any node still trusts the old CA.
 func (v View) needsSweep(m Member) bool {
 	isWaived := v.LinksAccepted || v.ByRestart || m.closing.isUncuttable
 	isSwept := m.closing.isDone && m.OldLinks == 0
@@ -86,7 +88,8 @@ func (v View) nextSweepStage(m Member) ring.LinkStage {
 	return min(max(stage, ring.WithinRack), ring.Remaining)
 }
 
-// nextToClose returns the members to ask now. A stage begins when the previous one has ended on all members.
+// nextToClose returns the members to ask now. A stage begins when the previous one has ended on all members. In each stage of a
+// sweep, a coordinator loses the messages of one replica. If two stages overlapped, it could lose those of two, and so its quorum.
 func nextToClose(v View) (ring.LinkStage, []Member) {
 	var open []Member
 	due := map[ring.LinkStage][]Member{}

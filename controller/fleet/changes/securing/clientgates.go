@@ -154,7 +154,8 @@ func (s step) addsLogins() bool {
 	return s.turnsOn(StageLogins) && slices.ContainsFunc(s.subjects, isOpen)
 }
 
-// rolesWithoutRights names the clients whose role was created after the grants were written.
+// rolesWithoutRights holds the pass that turns on permissions for each client whose role was created after the grants were written.
+// That role has no grant from the run, so Cassandra would begin to refuse its queries.
 func (s step) rolesWithoutRights() (out []Reason) {
 	if !s.turnsOn(StagePermissions) {
 		return nil
@@ -170,7 +171,9 @@ func (s step) rolesWithoutRights() (out []Reason) {
 	return out
 }
 
-// clientsWithoutCanary names the clients that have not shown a password where a canary could see it.
+// clientsWithoutCanary holds the pass that turns on logins for each client that has not shown a password to a canary. A client
+// without a password shows no error while any node is open, because its driver uses that node. It would lose all access when the
+// last open node restarts.
 func (s step) clientsWithoutCanary() (out []Reason) {
 	if !s.addsLogins() {
 		return nil
@@ -205,7 +208,8 @@ func (s step) suspectsIn(d canaryDatacenter) (out []Reason) {
 	return out
 }
 
-// unconfirmedClients takes the place of the canary, because all pods get logins from one patch.
+// unconfirmedClients holds the patch that turns on logins until the operator has confirmed each client of the pods. One patch
+// changes all pods, so no canary can show which clients lack a password before they lose access.
 func (s step) unconfirmedClients() (out []Reason) {
 	if !s.addsLogins() {
 		return nil
@@ -229,6 +233,8 @@ func (s step) sparesDefaultRole() bool {
 	return s.Secure.runs(StageRetire) && !slices.Contains(s.Allowed, allClients)
 }
 
+// defaultRoleUsers holds the retirement of the role cassandra while a client or an agent logs in with it. The retirement ends that
+// login, and takes the role's rights away.
 func (s step) defaultRoleUsers() (out []Reason) {
 	const code = "default-role-in-use"
 	if !s.sparesDefaultRole() {

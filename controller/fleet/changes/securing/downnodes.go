@@ -88,7 +88,11 @@ func (r *run) isHeldByMissing(f facts, node string) bool {
 	return false
 }
 
-// excusedFor returns the nodes that need not be up for a restart of these members, which are of one rack.
+// excusedFor returns the nodes that need not be up for a restart of these members, which are of one rack. They are the missing nodes
+// beside which the restart costs no more than alone, and the rest of a rack that is restarting.
+//
+// Outside its rack's turn, a node that peers see down after its own restart is not excused. Its new settings may be the cause, and
+// would then cut off each further node too.
 func (r *run) excusedFor(f facts, next []*member) map[string]bool {
 	excused, blockers := map[string]bool{}, r.blockersOf(f, next[0].node)
 	for node := range f.missing {

@@ -28,6 +28,11 @@ func (s step) needsHandshakes() bool { return s.to == nodeconfig.Encrypt && s.ti
 // needsEncryptedLinks reports whether the nodes begin to refuse links in plaintext.
 func (s step) needsEncryptedLinks() bool { return s.to == nodeconfig.Require && s.tightensLinks() }
 
+// failedHandshakes holds the pass in which the nodes begin to dial with TLS, until each pair has completed a mutual handshake. A
+// node whose peer refuses its certificate or its cipher suites would lose that peer at its restart.
+//
+// It holds only the beginning of the pass, because the handshakes of all pairs cost the size of the ring squared. lostLinks checks
+// each restart within the pass.
 func (s step) failedHandshakes() (out []Reason) {
 	if !s.needsHandshakes() {
 		return nil
@@ -55,7 +60,10 @@ func (s step) whyNoHandshake(c *agentv1.LinkCheck) cause.Cause {
 	return why
 }
 
-// unknownLinks names the nodes that cannot tell whether the links that they have accepted are encrypted.
+// unknownLinks holds the pass that refuses plaintext while a node cannot tell whether the links that it has accepted are encrypted.
+// Any of them may have fallen back to plaintext, and the pass would then split the ring.
+//
+// It holds only the beginning of the pass. The evidence is Cassandra's log, which may be rotated during a long pass.
 func (s step) unknownLinks() (out []Reason) {
 	if !s.needsEncryptedLinks() {
 		return nil
@@ -80,7 +88,9 @@ func (s step) unknownLinks() (out []Reason) {
 	return out
 }
 
-// plaintextLinks names the links that have fallen back. It does not hold a restart that the operator has asked for to end them.
+// plaintextLinks holds the pass that refuses plaintext while a link has fallen back to it. Cassandra 5.0 does that if a firewall
+// keeps ending its TLS handshakes, and the pass would then split the ring. It does not hold a restart that the operator has asked
+// for to end such a link.
 func (s step) plaintextLinks() (out []Reason) {
 	if !s.needsEncryptedLinks() {
 		return nil
@@ -136,7 +146,9 @@ func whyNoLink(own, peer nodeconfig.Internode) (why, option string) {
 	return "", ""
 }
 
-// lostLinks returns a reason for each peer that a subject could lose by its new settings.
+// lostLinks holds a restart after which a subject could not link with a peer, and returns a reason for each such peer. For example,
+// a node that refuses plaintext loses a peer that still dials in plaintext. It compares the settings that the peers have now,
+// because an operator may have changed them since the pass began.
 func (s step) lostLinks() (out []Reason) {
 	changes := s.linkChanges(s.facts, s.subjects, s.to)
 	for i := range s.nodes {

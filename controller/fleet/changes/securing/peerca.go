@@ -52,7 +52,8 @@ func (d *draft) warnOfPeerCA(a *advice) {
 	d.warnOfLoaders(a)
 }
 
-// unfinishedAdoption holds the first pass until the take-over has ended.
+// unfinishedAdoption holds the first pass until the take-over has ended. The pass gives the internode port other stores, which a
+// later rollback of the take-over could not undo.
 func (s step) unfinishedAdoption() []Reason {
 	if s.Secure == nil || !s.Secure.EndsAdoption {
 		return nil

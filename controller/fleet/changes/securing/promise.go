@@ -119,7 +119,11 @@ func (r *run) whyUnchecked(f facts, m *member) string {
 	return ""
 }
 
-// judgesOutageOf is false before the roles too, because the replicas and the agents' login are yet to come.
+// judgesOutageOf reports whether the restart of a member is checked against the outage that the plan has named.
+//
+// It is false while the run has yet to write the roles of a ring with logins. That step adds the replicas of system_auth, and gives
+// the agents the login with which they read the keyspaces. An earlier check would report an outage that the run prevents before its
+// first restart.
 func (r *run) judgesOutageOf(f facts, m *member) bool {
 	if r.Back {
 		return false
@@ -130,7 +134,8 @@ func (r *run) judgesOutageOf(f facts, m *member) bool {
 	return !r.beginsWithRoles(f)
 }
 
-// unreadKeyspaces holds the restarts until an agent has used its new login.
+// unreadKeyspaces holds the restarts until an agent has used its new login to read the keyspaces. The plan knew none, and so has
+// named no loss. Without this wait, a restart could take the only replica of a keyspace away unannounced.
 func (s step) unreadKeyspaces() []Reason {
 	for _, m := range s.subjects {
 		if why := s.whyUnchecked(s.facts, m); why != "" {
@@ -164,7 +169,8 @@ func (r *run) stopsLogins(f facts, m *member) bool {
 	return r.usesLogins(f, r.Level) && f.topology.LoginOutage(m.node, r.roleReadLevel(f, m, r.Level)) != ""
 }
 
-// lostLogins needs new answers, because the run itself may just have changed the replication.
+// lostLogins holds a restart that would leave too few replicas of system_auth for logins, if the plan has said that logins keep
+// working. It needs new answers from the agents, because the run itself may just have changed the replication.
 func (s step) lostLogins() []Reason {
 	for _, m := range s.subjects {
 		if s.stopsLogins(s.facts, m) {

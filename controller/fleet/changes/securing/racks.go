@@ -90,7 +90,9 @@ func (r *run) usesLogins(f facts, pass int) bool {
 	return addsLogins && pass >= nodeconfig.Require
 }
 
-// areRacksSafe reports whether no client needs two nodes of one rack during the current pass.
+// areRacksSafe reports whether no client needs two nodes of one rack during the current pass. If a rack held two replicas of a
+// keyspace, restarting them together would fail quorum queries. The same holds for system_auth and logins, once a node asks for
+// them.
 func (r *run) areRacksSafe(f facts) bool {
 	if f.hasWeakAuth && r.usesLogins(f, r.Level) {
 		return false

@@ -59,8 +59,8 @@ func (r *run) hasPermit() bool {
 	return slices.ContainsFunc(r.members, func(m *member) bool { return m.Until != 0 })
 }
 
-// prepare lets the subjects edit their files. Once a node has tried the new settings, the others do so together, unless those
-// settings can cut off a client.
+// prepare lets the subjects edit their files. A node that crashes starts with its edited file, and passes no gate. So the others
+// edit theirs only once a node has tried the new settings, and only if those cannot cut off a client.
 func (s step) prepare() {
 	isTried := s.Back || s.countRestarted() > 0
 	isHarmless := !s.restrictsAccess() && s.impact == clientImpact{}

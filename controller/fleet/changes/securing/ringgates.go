@@ -12,7 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 )
 
-// unfitNodes lets a pass begin without a node that is down, and any pass of the way back, so that the other nodes can be prepared.
+// unfitNodes holds a step for each subject whose agent cannot carry it out, or whose Cassandra is stopped. A pass may begin without
+// a node that is down, and so may any pass of the way back. Otherwise one such node would keep all others from being prepared.
 func (s step) unfitNodes() (out []Reason) {
 	if s.at == beforePass && s.Back {
 		return nil
@@ -57,6 +58,7 @@ func (s step) frozenNodes() (out []Reason) {
 	return out
 }
 
+// weakerFiles holds a restart that would load a cassandra.yaml which has lost a protection. CSM's own restart would reopen the node.
 func (s step) weakerFiles() (out []Reason) {
 	for _, m := range s.subjects {
 		out = append(out, s.weakeningReasons(s.facts, m)...)
@@ -64,6 +66,8 @@ func (s step) weakerFiles() (out []Reason) {
 	return out
 }
 
+// unpreparedNodes holds a restart until the node has the cassandra.yaml and the stores of this pass. An earlier restart would load
+// the previous settings, or name stores that do not exist yet.
 func (s step) unpreparedNodes() (out []Reason) {
 	for _, m := range s.subjects {
 		n := s.node(m.node)
@@ -86,7 +90,9 @@ func (s step) unpreparedNodes() (out []Reason) {
 	return out
 }
 
-// membersWithoutAgent lets the way back begin as long as the nodes keep dialling with TLS, which any member accepts.
+// membersWithoutAgent holds a step while the ring has a member that CSM cannot change. That member would keep its settings, and lose
+// its links once the others dial with TLS or stop accepting it. The way back may begin as long as the nodes keep dialling with TLS,
+// which any member accepts.
 func (s step) membersWithoutAgent() []Reason {
 	givesUpTLS := s.to < nodeconfig.Encrypt
 	beginsWayBack := s.at == beforePass && s.Back
@@ -96,7 +102,9 @@ func (s step) membersWithoutAgent() []Reason {
 	return s.withoutAgent
 }
 
-// unsettledRing has the gates that migrations share with rollouts: a member is down, joins or renews, or the cluster is frozen.
+// unsettledRing has the gates that migrations share with rollouts: a member is down, joins or renews, or the cluster is frozen. A
+// restart beside a member that is down could take a second replica away, and so fail quorum queries. An excused member holds
+// nothing, because the step costs no more with that member down.
 func (s step) unsettledRing() (out []Reason) {
 	for _, x := range s.rolloutGates {
 		isExcused := s.excused[x.Node] && slices.Contains(causedByADownNode, x.Code)
@@ -153,7 +161,8 @@ func (s step) needsAnswers() bool {
 	return s.tightensLinks() && s.to > nodeconfig.Accept
 }
 
-// unhealthyRing counts only the answers since the last restart.
+// unhealthyRing holds a restart while an agent reports a member that is down, a failed quorum read or a stream. It counts only the
+// answers since the last restart, because an older answer cannot show that this restart has harmed the ring.
 func (s step) unhealthyRing() []Reason {
 	if s.at == beforeRestart && s.asksWitnesses() {
 		return s.witnessReasons()

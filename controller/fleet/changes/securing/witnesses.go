@@ -71,7 +71,9 @@ func (r *run) noteRestart(f facts, restarted *member) {
 	restarted.Recent, r.WitnessSeq, r.WitnessAsked = true, 0, 0
 }
 
-// witnessReasons needs new answers of the witnesses, and no objection in any other answer since the whole ring was asked.
+// witnessReasons replaces the health check of a whole large ring, which would cost its size squared in log entries. It needs new
+// answers of the witnesses, and no objection in any other answer since the whole ring was asked. Those older answers stay valid,
+// because each agent repeats its check and reports a repair or a failed read unasked.
 func (s step) witnessReasons() []Reason {
 	if !s.isWatched(s.facts) || !s.hasAskedWitnesses() {
 		return []Reason{checkingReason}

@@ -101,6 +101,7 @@ func pausedGate(_ Step, v View) []Reason {
 	return []Reason{{Cause: cause.Cause{Code: cause.SystemPaused}}}
 }
 
+// signerGate blocks a new root that cannot sign, or that is about to expire. Every identity would have to be replaced again.
 func signerGate(_ Step, v View) []Reason {
 	if v.Signer == "" {
 		return nil
@@ -112,6 +113,7 @@ func signerGate(_ Step, v View) []Reason {
 // far more often.
 const reachableFor = 20 * time.Second
 
+// seenGate blocks every step while a controller is silent. It could miss the new root, and then be unable to rejoin the quorum.
 func seenGate(_ Step, v View, x Identity) *Reason {
 	if v.Now.Sub(x.Seen) <= reachableFor {
 		return nil
@@ -119,6 +121,8 @@ func seenGate(_ Step, v View, x Identity) *Reason {
 	return v.reasonOf(x, cause.ControllerUnseen)
 }
 
+// controllerTrusts requires that a controller trusts both roots. Controllers renew one at a time, so their identities come from
+// both. One that lacks a root could refuse its peers, and the quorum could be lost.
 func controllerTrusts(s Step, v View, x Identity) *Reason {
 	if x.TrustsBefore && x.TrustsAfter {
 		return nil
@@ -142,6 +146,8 @@ func agentTrusts(s Step, v View, x Identity) *Reason {
 	return v.reasonOf(x, cause.LacksRoot)
 }
 
+// leafGate requires that an identity has a leaf of the root that remains. With a leaf of the outgoing root, its owner would be
+// locked out once that root is withdrawn.
 func leafGate(_ Step, v View, x Identity) *Reason {
 	want := wantedRoot(v.Phase)
 	if x.Leaf == want {
@@ -150,9 +156,12 @@ func leafGate(_ Step, v View, x Identity) *Reason {
 	return v.reasonOf(x, x.whyNotRenewed())
 }
 
-// issuedGate blocks on an identity if the outgoing root signed a certificate for it after its last seen leaf. The owner
-// may still receive and install that certificate. An identity requests one certificate at a time, so once it presents a
-// newer one it cannot install an older one.
+// issuedGate blocks a rollback on an identity if the outgoing root signed a certificate for it after its last seen leaf. The reply
+// may be delayed. Its owner could install it after that root was withdrawn, and would be locked out.
+//
+// Checking only the newest certificate is not enough: since the last sighting, an identity may have installed another leaf, whose
+// successor was signed and lost. An identity requests one certificate at a time, so once it presents a newer one it cannot install
+// an older one. For that reason the way forward needs no such gate: the next certificate comes from the root that stays.
 func issuedGate(s Step, v View) (out []Reason) {
 	for _, k := range []Kind{Controller, Agent} {
 		out = append(out, eachIdentity(k, func(_ Step, v View, x Identity) *Reason {
@@ -174,7 +183,8 @@ func usedGate(_ Step, v View, x Identity) *Reason {
 	return v.reasonOf(x, cause.IdentityUnused)
 }
 
-// forgottenGate checks that no verifier still trusts the outgoing root.
+// forgottenGate checks that no verifier still trusts the outgoing root. The holder of that root's key could pose as a controller to
+// it.
 func forgottenGate(_ Step, v View) (out []Reason) {
 	for _, x := range v.Identities {
 		holds := x.TrustsBefore
