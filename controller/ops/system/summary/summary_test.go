@@ -88,6 +88,9 @@ func TestVerdict(t *testing.T) {
 		"a rotation of an open cluster": {func(f *Facts) {
 			f.Work, f.HasDefaultPassword, f.Nodes[0].Safety = []ClusterWork{{Activity: Rotating}}, true, safety.Node{}
 		}, "open", "bad"},
+		"an open access, while securing is paused": {func(f *Facts) {
+			f.Work, f.Exposures = []ClusterWork{{Activity: Securing, State: "paused"}}, []health.Condition{{Message: "db3 is still a peer"}}
+		}, "at-risk", "warn"},
 		"an open access":       {func(f *Facts) { f.Exposures = []health.Condition{{Message: "db3 is still a peer"}} }, "at-risk", "warn"},
 		"a warning":            {report("held", doctor.Warning), "attention", "warn"},
 		"the default password": {func(f *Facts) { f.HasDefaultPassword, f.Nodes[0].Safety = true, safety.Node{} }, "open", "bad"},

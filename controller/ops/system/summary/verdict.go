@@ -61,6 +61,8 @@ func (s ClusterSummary) verdict(f Facts) ClusterVerdict {
 		return say("critical", "Needs action", "bad", describe(*critical), critical)
 	case s.Safety.Level == safety.AtRisk && !isBeingSecured:
 		return say("at-risk", "At risk", "warn", s.Safety.Text, unsafe)
+	case s.Safety.Level == safety.AtRisk && f.isSecuringPaused():
+		return say("at-risk", "At risk", "warn", s.Safety.Text+" Securing is paused.", wait)
 	case f.Cluster.Frozen != nil:
 		return say("frozen", "Frozen", "warn", "No certificate of "+id+" changes until the freeze ends.", nil)
 	case stopped != nil:
