@@ -10,6 +10,9 @@ if ! git cat-file -e "$since^{commit}" 2>/dev/null; then
   exit 1
 fi
 
+# Without a limit, git finds every moved file, whose lines are not new.
+export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=diff.renameLimit GIT_CONFIG_VALUE_0=0
+
 tool=$(test/tool.sh github.com/golangci/golangci-lint/v2/cmd/golangci-lint 2.16.0)
 changed=$({ git diff --name-only "$since" -- '*.go' && git ls-files --others --exclude-standard '*.go'; } |
   sed "s#^#$root/#; s#/[^/]*\$##" | sort -u)
