@@ -32,7 +32,7 @@ BUF      = "$$('$(CURDIR)/test/tool.sh' github.com/bufbuild/buf/cmd/buf 1.66.0)"
 PACKAGES = $(shell CGO_ENABLED=0 go list -tags components ./... | grep -v /protocol/)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs pkcs11 cross packages packages-pkcs11 run test test-e2e test-packages test-full model mutants race race-node race-full fuzz lint vuln proto proto-fresh java openapi generate web web-check screenshots diagrams bench bench-full drill-rotation drill-hsm drill-region faults contract conformance clean
+.PHONY: help setup build programs pkcs11 cross packages packages-pkcs11 run test test-e2e test-packages test-full model mutants race race-node race-full fuzz lint vuln proto proto-fresh java openapi generate web web-check screenshots diagrams bench bench-full drill-rotation faults contract conformance clean
 
 # A target's text follows ## if it is for daily work, and ### otherwise.
 help: ## list these targets (ALL=1: also those for integrations, drills and single checks)
@@ -338,34 +338,12 @@ drill-rotation: ## replace the root of a real ring of two data centres under loa
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/ringdrill
 	@for story in $(or $(STORY),rotation emergency); do $(BIN)/ringdrill -bin $(BIN) $(STAYING) -story $$story -delay $(or $(DELAY),0) || exit; done
 
-.PHONY: drill-secure drill-migration
-drill-migration: drill-secure
-drill-secure: ## secure a stock ring of three with host names under load, past a fallback link and a client without a password (root)
-	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/securedrill
-	@exec $(BIN)/securedrill -bin $(BIN)
-
-.PHONY: drill-life
-drill-life: ### keep a secured ring secured under load: new and replaced nodes, old files, the default superuser, a second data centre
-	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/lifedrill
-	@exec $(BIN)/lifedrill -bin $(BIN)
-
-drill-hsm: ### make every CA in HSMs, then lose, hang, slow down and empty them while certificates are issued (3 minutes)
-	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./test/cmd/hsmdrill
-	@test/setup.sh test
-	@$(MAKE) pkcs11
-	@exec $(BIN)/hsmdrill -bin $(BIN)
-
 SEED  ?= 1
 SEEDS ?= 1
 AT_ONCE ?= 1
 faults: ### real controllers under generated faults: SEEDS=20 runs that many, SEED=17 repeats one (root; a minute each)
 	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./test/faults
 	@exec $(BIN)/faults -bin $(BIN) -seed $(SEED) -seeds $(SEEDS) -at-once $(AT_ONCE)
-
-drill-region: ### lose the region of the leader, then another one, while certificates are issued (4 minutes)
-	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./agent/cmd/csm-agent ./test/harness/fleetsim/cmd/fleetsim ./test/cmd/regiondrill
-	@test/setup.sh e2e
-	@exec $(BIN)/regiondrill -bin $(BIN)
 
 contract: ### record what a release promises (COMMIT=v1.2.0)
 	go run ./test/checks/contract/record $(COMMIT)

@@ -1,5 +1,5 @@
-// Package authority holds the CA hierarchy: authorities, their roots, their issuing CAs per region, and the revocation
-// lists. The system authority signs the identities of controllers, agents and administrators. Tenant authorities sign
+// Package authority holds the CA hierarchy: authorities, their roots, and their issuing CAs per region.
+// The system authority signs the identities of controllers, agents and administrators. Tenant authorities sign
 // what Cassandra uses. No certificate chains to both.
 //
 // It signs only CA certificates, revocation lists and OCSP signers. Package issuance signs leaves. Every CA certificate

@@ -33,9 +33,8 @@ const (
 
 // targets are the jobs of the full tier that are no Go tests of this module.
 var targets = map[string]time.Duration{
-	"drill-secure": time.Hour, "drill-life": time.Hour, "drill-rotation": time.Hour, "drill-hsm": time.Hour, "drill-region": time.Hour,
-	"drill-renewal": time.Hour, "mutants": 4 * time.Hour, "fuzz-full": 2 * time.Hour, "test-deploy": time.Hour, "test-kms": time.Hour,
-	"race": time.Hour,
+	"drill-rotation": time.Hour, "drill-renewal": time.Hour, "mutants": 4 * time.Hour, "fuzz-full": 2 * time.Hour,
+	"test-deploy": time.Hour, "test-kms": time.Hour, "race": time.Hour,
 }
 
 // runByTarget is the test that only the target mutants runs.

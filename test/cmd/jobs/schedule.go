@@ -11,11 +11,11 @@ import (
 // quietJobs wait on real timers, or compare latencies. They run only beside each other, on half of the cores.
 var quietJobs = []string{
 	"agent/agenttest", "controller/platform/consensus", "controller/keys/hsm", "controller/keys/vault",
-	"test/faults", "drill-rotation", "drill-region", "drill-hsm",
+	"test/faults", "drill-rotation", "test/e2e/hsmfaults/TestCertificatesAreIssuedWhileHSMsFail",
 }
 
 // loneJobs run many busy JVMs or agents. Processor time cannot show how many threads wait, so they run only beside idle jobs.
-var loneJobs = []string{"test/e2e/packages/TestAnHourUnderSystemd", "test/cmd/ringdrill/TestARootIsChangedUnderLoad",
+var loneJobs = []string{"test/e2e/packages/TestAnHourUnderSystemd",
 	"test/e2e/tools/TestToolsKeepWorkingThroughSecuringAndARotation", "test/e2e/fleet/TestALargeRingIsRenewedByAPlan"}
 
 // idleJobs only compute, and have no timer that could fail them. They get the processor time that other jobs leave.

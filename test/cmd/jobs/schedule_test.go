@@ -64,11 +64,11 @@ func TestAFullMachineTakesOnlyAJobForEachCore(t *testing.T) {
 func TestQuietJobsGoFirstThenFailedOnesThenTurnTakersThenTheLongest(t *testing.T) {
 	results := record{"short": {Result: passed, Seconds: 5}, "long": {Result: passed, Seconds: 900}, "hung": {Result: timedOut}}
 	jobs := []job{{name: "new/package", folder: "new/package"}, {name: "short"}, {name: "new-drill"}, {name: "long"}, {name: "hung"},
-		{name: "test-kms"}, {name: "drill-hsm"}}
+		{name: "test-kms"}, {name: "drill-rotation"}}
 
 	results.order(jobs)
 
-	want := []string{"drill-hsm", "hung", "test-kms", "long", "new-drill", "short", "new/package"}
+	want := []string{"drill-rotation", "hung", "test-kms", "long", "new-drill", "short", "new/package"}
 	if got := names(jobs); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

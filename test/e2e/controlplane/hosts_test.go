@@ -4,7 +4,9 @@ package controlplane_test
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
+	"slices"
 	"testing"
 	"time"
 
@@ -54,9 +56,29 @@ func TestControllersInHostsOfTheirOwnOutliveALostRegion(t *testing.T) {
 		refused.Status != http.StatusServiceUnavailable {
 		t.Errorf("%s is alone and says %v", old.Name, err)
 	}
+	awaitRegion(t, w, old, "unreachable")
+
 	l.Heal()
 	if err := w.Ready(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	w.everywhere(names)
+	awaitRegion(t, w, old, "issuing")
+}
+
+// awaitRegion waits until another controller shows the region of c in a state.
+func awaitRegion(t *testing.T, w world, c *controllers.Controller, want string) {
+	t.Helper()
+	other := w.Controllers[(slices.Index(w.Controllers, c)+1)%len(w.Controllers)]
+
+	w.must(controllers.Eventually(t.Context(), time.Minute, func() error {
+		var region struct{ State string }
+		if err := w.API.On(t.Context(), other.Address(9640), http.MethodGet, "/v1/system/regions/"+c.Region, nil, &region); err != nil {
+			return err
+		}
+		if region.State != want {
+			return fmt.Errorf("%s is %s, want %s", c.Region, region.State, want)
+		}
+		return nil
+	}))
 }

@@ -1,3 +1,3 @@
 // Package securing takes real rings to mutual TLS and back. One story runs in CI, and the other tests in make test-full;
-// make drill-secure shows the gates under load.
+// Package gates shows the gates under load.
 package securing

@@ -46,7 +46,7 @@ var (
 	productionWork = []string{`INSERT INTO shop.items (id, kind) VALUES (1, 'a')`, `SELECT shop.twice(id) FROM shop.by_kind WHERE kind = 'a'`}
 )
 
-// production has one node, so the load begins after its restarts. `make drill-secure` has a load during them.
+// production has one node, so the load begins after its restarts. Package gates has a load during them.
 type production struct {
 	system
 	admin, app *gocql.ClusterConfig

@@ -1,24 +1,28 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package gates
 
 import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"log"
 	"os"
 	"strings"
+	"testing"
 	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
-type drill struct {
+type story struct {
 	*plainring.System
-	began          time.Time
-	checks, broken int
+	t     *testing.T
+	began time.Time
 
 	load *plainring.Load
 	// forgotten is the client that stays in plaintext. passwordless has only a certificate.
@@ -32,33 +36,64 @@ type drill struct {
 	before   []control
 }
 
-func (d *drill) say(text string) { fmt.Printf("%4.0f s  %s\n", time.Since(d.began).Seconds(), text) }
-
-func (d *drill) check(held bool, format string, args ...any) {
-	verdict := "ok      "
-	if d.checks++; !held {
-		d.broken, verdict = d.broken+1, "FAILED  "
+func TestMain(m *testing.M) {
+	if tier.IsFull() {
+		if err := plainring.EnterOwnHosts(); err != nil {
+			log.Fatalf("get a hosts file of its own: %v", err)
+		}
 	}
-	d.say(verdict + fmt.Sprintf(format, args...))
+	m.Run()
+}
+
+func TestEachGateHoldsARealRingUntilItsCauseIsGone(t *testing.T) {
+	tier.Full(t)
+	d := &story{t: t, began: time.Now()}
+	o := plainring.Options{Dir: t.TempDir(), Bin: programs.Dir(t), Cache: "../../../build/cassandra", Nodes: 3, Controllers: 3,
+		Relayed: true, Env: true, HostNames: true, Say: d.say}
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Minute)
+	defer cancel()
+
+	var err error
+	if d.System, err = plainring.Start(ctx, o); err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+
+	if err := d.run(ctx); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (d *story) say(text string) {
+	fmt.Fprintf(d.t.Output(), "%4.0f s  %s\n", time.Since(d.began).Seconds(), text)
+}
+
+func (d *story) check(held bool, format string, args ...any) {
+	d.t.Helper()
+	if !held {
+		d.t.Errorf("not so: "+format, args...)
+		return
+	}
+	d.say("ok  " + fmt.Sprintf(format, args...))
 }
 
 // show runs csm and prints what an operator would see.
-func (d *drill) show(ctx context.Context, args ...string) error {
+func (d *story) show(ctx context.Context, args ...string) error {
 	out, err := d.CSM(ctx, args...)
 	d.say("$ csm " + strings.Join(args, " "))
 	for line := range strings.Lines(out) {
-		fmt.Print("          ", line)
+		fmt.Fprint(d.t.Output(), "          ", line)
 	}
 	return err
 }
 
-func (d *drill) run(ctx context.Context) (err error) {
+func (d *story) run(ctx context.Context) (err error) {
 	if d.load, err = plainring.StartLoad(ctx, d.Driver(nil)); err != nil {
 		return err
 	}
 	defer d.load.Stop()
 	for _, step := range []func(context.Context) error{d.examineBefore, d.firstPass, d.secondPass, d.clearGate, d.canary, d.checkRing,
-		d.examineAfter, d.compareCIS, d.checkDoors} {
+		d.examineAfter, d.compareCIS, d.checkProtections} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -69,7 +104,7 @@ func (d *drill) run(ctx context.Context) (err error) {
 	return d.checkWork(ctx)
 }
 
-func (d *drill) firstPass(ctx context.Context) error {
+func (d *story) firstPass(ctx context.Context) error {
 	yaml, err := os.ReadFile(d.Ring.Nodes[0].Config)
 	if err != nil {
 		return err
@@ -94,7 +129,7 @@ func (d *drill) firstPass(ctx context.Context) error {
 	return err
 }
 
-func (d *drill) secondPass(ctx context.Context) (err error) {
+func (d *story) secondPass(ctx context.Context) (err error) {
 	d.say("planted: a middlebox before n3 hangs up on TLS handshakes")
 	d.Relay.CutTLS.Store(true)
 	if _, err := d.Until(ctx, func(plainring.Status) bool { return len(d.Restarts()) >= 4 }); err != nil {
@@ -124,7 +159,7 @@ func (d *drill) secondPass(ctx context.Context) (err error) {
 	return d.plantClient()
 }
 
-func (d *drill) clearGate(ctx context.Context) error {
+func (d *story) clearGate(ctx context.Context) error {
 	// After this time, only the forgotten client is within the quiet period.
 	moved := time.Now().Add(12 * time.Second)
 	m, err := d.Until(ctx, func(m plainring.Status) bool {

@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package gates
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 )
 
 // checkWork makes each node use its own internode port. The load must have ended, because TRUNCATE deletes its rows.
-func (d *drill) checkWork(ctx context.Context) error {
+func (d *story) checkWork(ctx context.Context) error {
 	for _, n := range d.Ring.Nodes {
 		out, err := n.RunNodetool(ctx, "repair", "--full", "shop")
 		d.check(err == nil && strings.Contains(out, "Repair completed successfully"), "%s repairs the keyspace", n.Name)

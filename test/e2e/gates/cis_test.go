@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package gates
 
 import (
 	"cmp"
@@ -21,7 +21,7 @@ var cured = []string{"2.1", "2.2", "4.2", "5.1", "5.2"}
 type control = api.ControlResult
 
 // assess returns the CIS results, once the agents have observed the cured controls.
-func (d *drill) assess(ctx context.Context) ([]control, error) {
+func (d *story) assess(ctx context.Context) ([]control, error) {
 	var controls []control
 	err := controllers.Eventually(ctx, time.Minute, func() error {
 		if _, err := d.CSM(ctx, "compliance", "assess"); err != nil {
@@ -45,7 +45,7 @@ func (d *drill) assess(ctx context.Context) ([]control, error) {
 	return controls, err
 }
 
-func (d *drill) compareCIS(ctx context.Context) error {
+func (d *story) compareCIS(ctx context.Context) error {
 	after, err := d.assess(ctx)
 	if err != nil {
 		return err
@@ -53,7 +53,7 @@ func (d *drill) compareCIS(ctx context.Context) error {
 	d.say("the CIS benchmark, before and after:")
 	var improved []string
 	for i, c := range after {
-		fmt.Printf("          %-4s %-12s %-12s %s\n", c.ID, d.before[i].Result, c.Result, c.Title)
+		fmt.Fprintf(d.t.Output(), "          %-4s %-12s %-12s %s\n", c.ID, d.before[i].Result, c.Result, c.Title)
 		if d.before[i].Result == "not-met" && c.Result == "met" {
 			improved = append(improved, c.ID)
 		}

@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package gates
 
 import (
 	"cmp"
@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
 )
 
-func (d *drill) checkDoors(ctx context.Context) error {
+func (d *story) checkProtections(ctx context.Context) error {
 	d.check(d.Answering(ctx, &d.tls.Certificates[0], agentv1.Verdict_VERDICT_REFUSED) == 3,
 		"each internode port refuses the application's certificate")
 

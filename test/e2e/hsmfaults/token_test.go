@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package hsmfaults
 
 import (
 	"context"

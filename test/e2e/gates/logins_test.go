@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package gates
 
 import (
 	"cmp"
@@ -18,9 +18,9 @@ import (
 // plantedAddress is where the client without a password connects from.
 const plantedAddress = "127.0.0.77"
 
-func (d *drill) as(role string) *gocql.ClusterConfig { return d.Login(d.tls, role, d.passwords[role]) }
+func (d *story) as(role string) *gocql.ClusterConfig { return d.Login(d.tls, role, d.passwords[role]) }
 
-func (d *drill) plantClient() (err error) {
+func (d *story) plantClient() (err error) {
 	d.say("planted: the client " + plantedAddress + " has a certificate, but no password")
 	c := d.Driver(d.tls)
 	c.Dialer = &net.Dialer{Timeout: c.ConnectTimeout, LocalAddr: &net.TCPAddr{IP: net.ParseIP(plantedAddress)}}
@@ -28,7 +28,7 @@ func (d *drill) plantClient() (err error) {
 	return err
 }
 
-func (d *drill) canary(ctx context.Context) error {
+func (d *story) canary(ctx context.Context) error {
 	m, err := d.Until(d.command.Context, func(m plainring.Status) bool {
 		return len(m.Awaits) == 1 && strings.Contains(m.Waiting("client-avoids-canary"), plantedAddress) || len(d.Restarts()) > 8
 	})
@@ -40,14 +40,14 @@ func (d *drill) canary(ctx context.Context) error {
 	d.passwordless.Close()
 	out, err := d.command.Wait()
 	if at := strings.Index(out, "shop is secured"); at >= 0 {
-		fmt.Print(out[at:])
+		fmt.Fprint(d.t.Output(), out[at:])
 	}
 	d.check(strings.Count(out, "every node refused") == 10, "with that client gone, the command ended with the agents' proofs")
-	d.check(strings.Contains(out, "shop is secured.") && !strings.Contains(out, "Still open"), "no door is left open")
+	d.check(strings.Contains(out, "shop is secured.") && !strings.Contains(out, "Still open"), "nothing is left open")
 	return err
 }
 
-func (d *drill) checkRing(ctx context.Context) error {
+func (d *story) checkRing(ctx context.Context) error {
 	refused := func(c *gocql.ClusterConfig) bool { return plainring.Connects(c) != nil }
 	d.check(len(d.Restarts()) == 10, "each node restarted three times, and n3 once more for the middlebox")
 	d.check(d.Ring.WaitUp(ctx) == nil, "every node sees every node up")
@@ -66,7 +66,7 @@ func (d *drill) checkRing(ctx context.Context) error {
 	return err
 }
 
-func (d *drill) authReplicas() (string, error) {
+func (d *story) authReplicas() (string, error) {
 	session, err := d.as("admin").CreateSession()
 	if err != nil {
 		return "", err

@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package secured
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"testing"
 	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
@@ -20,10 +21,13 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
-type drill struct {
+type story struct {
 	*plainring.System
+	t         *testing.T
 	began     time.Time
 	tls       *tls.Config
 	passwords map[string]string
@@ -36,17 +40,36 @@ type drill struct {
 	joined []*process.Process
 }
 
-func (d *drill) say(format string, args ...any) {
-	fmt.Printf("%4.0f s  %s\n", time.Since(d.began).Seconds(), fmt.Sprintf(format, args...))
+func TestASecuredRingStaysSecured(t *testing.T) {
+	tier.Full(t)
+	d := &story{t: t, began: time.Now()}
+	o := plainring.Options{Dir: t.TempDir(), Bin: programs.Dir(t), Cache: "../../../build/cassandra", Nodes: 3, Controllers: 1,
+		Spares: 3, Env: true, Say: func(text string) { d.say("%s", text) }}
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Minute)
+	defer cancel()
+
+	var err error
+	if d.System, err = plainring.Start(ctx, o); err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+
+	if err := d.run(ctx); err != nil {
+		t.Fatal(err)
+	}
 }
 
-func (d *drill) as(role string) *gocql.ClusterConfig {
+func (d *story) say(format string, args ...any) {
+	fmt.Fprintf(d.t.Output(), "%4.0f s  %s\n", time.Since(d.began).Seconds(), fmt.Sprintf(format, args...))
+}
+
+func (d *story) as(role string) *gocql.ClusterConfig {
 	c := d.Login(d.tls, role, d.passwords[role])
 	c.Hosts, c.HostFilter = c.Hosts[:d.Nodes], gocql.DataCenterHostFilter("dc1")
 	return c
 }
 
-func (d *drill) run(ctx context.Context) error {
+func (d *story) run(ctx context.Context) error {
 	defer func() {
 		for _, agent := range d.joined {
 			agent.Kill()
@@ -73,15 +96,15 @@ func (d *drill) run(ctx context.Context) error {
 	}
 
 	r := load.Stop()
-	fmt.Printf("\nseconds from each weakening to its page:\n%s", strings.Join(d.delays, ""))
-	fmt.Printf("queries failed: %d of %d at QUORUM (the driver sent %d to a second node)\n", r.Failed, r.Sent, r.Retried)
+	fmt.Fprintf(d.t.Output(), "\nseconds from each weakening to its page:\n%s", strings.Join(d.delays, ""))
+	fmt.Fprintf(d.t.Output(), "queries failed: %d of %d at QUORUM (the driver sent %d to a second node)\n", r.Failed, r.Sent, r.Retried)
 	if err == nil && r.Failed > 0 {
 		return fmt.Errorf("queries failed: %v", r.Errors)
 	}
 	return err
 }
 
-func (d *drill) secure(ctx context.Context) (err error) {
+func (d *story) secure(ctx context.Context) (err error) {
 	if d.stock, err = os.ReadFile(d.Ring.Nodes[1].Config); err != nil {
 		return err
 	}
@@ -98,7 +121,7 @@ func (d *drill) secure(ctx context.Context) (err error) {
 var planHash = regexp.MustCompile(`--plan (\w+)`)
 
 // enter runs a command line of csm and confirms it. After a dry run, it runs the plan.
-func (d *drill) enter(ctx context.Context, line string) (string, error) {
+func (d *story) enter(ctx context.Context, line string) (string, error) {
 	d.say("$ %s", line)
 	args := strings.Fields(strings.Replace(line, " --dry-run", "", 1))[1:]
 	if !strings.Contains(line, "--dry-run") {
@@ -114,16 +137,16 @@ func (d *drill) enter(ctx context.Context, line string) (string, error) {
 }
 
 // show is enter, and prints the answer.
-func (d *drill) show(ctx context.Context, line string) error {
+func (d *story) show(ctx context.Context, line string) error {
 	out, err := d.enter(ctx, line)
 	for text := range strings.Lines(out) {
-		fmt.Print("          ", text)
+		fmt.Fprint(d.t.Output(), "          ", text)
 	}
 	return err
 }
 
 // problems returns the cluster's warnings and errors, and any notice of a new data centre.
-func (d *drill) problems(ctx context.Context) (found []api.DoctorFinding, err error) {
+func (d *story) problems(ctx context.Context) (found []api.DoctorFinding, err error) {
 	out, failure := d.CSM(ctx, "doctor", "-o", "json") // its exit code tells of findings
 	var all []api.DoctorFinding
 	if err := json.Unmarshal([]byte(out), &all); err != nil {
@@ -138,7 +161,7 @@ func (d *drill) problems(ctx context.Context) (found []api.DoctorFinding, err er
 	return found, nil
 }
 
-func (d *drill) checkNothingIsLeft(ctx context.Context) error {
+func (d *story) checkNothingIsLeft(ctx context.Context) error {
 	if len(d.pages) > 0 {
 		return fmt.Errorf("a page came without a weakening: %s", (<-d.pages).Summary)
 	}

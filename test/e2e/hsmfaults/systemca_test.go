@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package hsmfaults
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 )
 
 // restartWithoutHSMs restarts each controller while no HSM can sign, so also not for the system CA.
-func (d *drill) restartWithoutHSMs(ctx context.Context) error {
+func (d *story) restartWithoutHSMs(ctx context.Context) error {
 	d.say("all HSMs are killed, and each controller is restarted")
 	for _, h := range d.hsms {
 		h.Kill()
@@ -51,7 +51,7 @@ func (d *drill) restartWithoutHSMs(ctx context.Context) error {
 }
 
 // awaitSystemKey waits until the status agrees with signs.
-func (d *drill) awaitSystemKey(ctx context.Context, signs bool) error {
+func (d *story) awaitSystemKey(ctx context.Context, signs bool) error {
 	return controllers.Eventually(ctx, time.Minute, func() error {
 		var status json.RawMessage
 		if err := d.plane.API.Do(ctx, http.MethodGet, "/v1/system", nil, &status); err != nil {
@@ -67,7 +67,7 @@ func (d *drill) awaitSystemKey(ctx context.Context, signs bool) error {
 type keyLocation struct{ Owner, Purpose, Place, Reason string }
 
 // listKeysOutside prints what `csm key locations` shows outside the HSMs, one line for each purpose.
-func (d *drill) listKeysOutside(ctx context.Context) error {
+func (d *story) listKeysOutside(ctx context.Context) error {
 	var list struct{ Items []keyLocation }
 	if err := d.plane.API.Do(ctx, http.MethodGet, "/v1/system/keyLocations", nil, &list); err != nil {
 		return err

@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package gates
 
 import (
 	"cmp"
@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
-func (d *drill) examineBefore(ctx context.Context) error {
+func (d *story) examineBefore(ctx context.Context) error {
 	r, err := d.examine(ctx)
 	if err != nil {
 		return err
@@ -27,7 +27,7 @@ func (d *drill) examineBefore(ctx context.Context) error {
 	return nil
 }
 
-func (d *drill) examineAfter(ctx context.Context) error {
+func (d *story) examineAfter(ctx context.Context) error {
 	own := d.tls.Certificates[0]
 	key, err := certificate.EncodeKeyPEM(own.PrivateKey.(crypto.Signer))
 	if err != nil {
@@ -56,7 +56,7 @@ func (d *drill) examineAfter(ctx context.Context) error {
 }
 
 // examine shows the command's output, and returns the same as data.
-func (d *drill) examine(ctx context.Context, flags ...string) (r examine.Report, _ error) {
+func (d *story) examine(ctx context.Context, flags ...string) (r examine.Report, _ error) {
 	args := append([]string{"examine", d.Ring.Hosts()[0]}, flags...)
 	if err := d.show(ctx, args...); err != nil {
 		return r, err

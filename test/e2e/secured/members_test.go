@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package secured
 
 import (
 	"cmp"
@@ -26,7 +26,7 @@ import (
 const remoteNode = "west1"
 
 // join gives an empty host with the stock file the line that a command prints, and starts Cassandra when the agent says so.
-func (d *drill) join(ctx context.Context, datacenter, command string, jvm ...string) error {
+func (d *story) join(ctx context.Context, datacenter, command string, jvm ...string) error {
 	n, err := d.Ring.Add(d.Unused[len(d.joined)], datacenter)
 	if err != nil {
 		return err
@@ -75,11 +75,11 @@ func (d *drill) join(ctx context.Context, datacenter, command string, jvm ...str
 }
 
 // listRing makes the agents list the ring now, and not within ten minutes.
-func (d *drill) listRing(ctx context.Context) {
+func (d *story) listRing(ctx context.Context) {
 	_, _ = d.CSM(ctx, "cluster", "health", "shop", "--ask") // it fails while the ring changes
 }
 
-func (d *drill) logInAt(ctx context.Context, n *ring.Node) error {
+func (d *story) logInAt(ctx context.Context, n *ring.Node) error {
 	c, refused := d.as("shop"), -1
 	c.Hosts, c.HostFilter = []string{n.Address.String()}, gocql.WhiteListHostFilter(n.Address.String())
 
@@ -91,12 +91,12 @@ func (d *drill) logInAt(ctx context.Context, n *ring.Node) error {
 	return nil
 }
 
-func (d *drill) addNode(ctx context.Context) error {
+func (d *story) addNode(ctx context.Context) error {
 	d.say("a fourth node joins")
 	return d.join(ctx, "dc1", "csm cluster join-command shop/n4")
 }
 
-func (d *drill) replaceNode(ctx context.Context) error {
+func (d *story) replaceNode(ctx context.Context) error {
 	d.say("planted: the host of n4 is shut down for good")
 	dead := d.Ring.Nodes[3]
 	if err := dead.Stop(ctx); err != nil {
@@ -108,7 +108,7 @@ func (d *drill) replaceNode(ctx context.Context) error {
 		"-Dcassandra.replace_address_first_boot="+dead.Address.String())
 }
 
-func (d *drill) addDatacenter(ctx context.Context) error {
+func (d *story) addDatacenter(ctx context.Context) error {
 	d.say("a second data centre joins")
 	if err := d.join(ctx, "dc2", "csm cluster join-command shop/"+remoteNode); err != nil {
 		return err
@@ -116,7 +116,7 @@ func (d *drill) addDatacenter(ctx context.Context) error {
 	return plainring.Exec(d.as("admin"), `CREATE ROLE with_two_datacenters`)
 }
 
-func (d *drill) removeDatacenter(ctx context.Context) error {
+func (d *story) removeDatacenter(ctx context.Context) error {
 	d.say("the second data centre is decommissioned")
 	n := d.Ring.Nodes[len(d.Ring.Nodes)-1]
 	if _, err := n.RunNodetool(ctx, "decommission", "--force"); err != nil {

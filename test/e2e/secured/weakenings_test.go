@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package secured
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 const pageWithin = 5 * time.Minute
 
 // answerPage waits for the page about a weakening, and runs the command in its remedy.
-func (d *drill) answerPage(ctx context.Context, alertType, weakening string, since time.Time) error {
+func (d *story) answerPage(ctx context.Context, alertType, weakening string, since time.Time) error {
 	var p plainring.Page
 	select {
 	case <-ctx.Done():
@@ -35,7 +35,7 @@ func (d *drill) answerPage(ctx context.Context, alertType, weakening string, sin
 	return d.show(ctx, p.Command())
 }
 
-func (d *drill) putOldFileBack(ctx context.Context) error {
+func (d *story) putOldFileBack(ctx context.Context) error {
 	const weakening = "the old cassandra.yaml is back on n2"
 	d.say("planted: " + weakening)
 
@@ -46,7 +46,7 @@ func (d *drill) putOldFileBack(ctx context.Context) error {
 }
 
 // restartWithoutLogins leaves TLS on, because a node that cannot reach its seed exits. The alert about the file is still open.
-func (d *drill) restartWithoutLogins(ctx context.Context) error {
+func (d *story) restartWithoutLogins(ctx context.Context) error {
 	const weakening = "n2 is restarted with a file that lacks logins"
 	d.say("planted: " + weakening)
 
@@ -63,7 +63,7 @@ func (d *drill) restartWithoutLogins(ctx context.Context) error {
 	return d.answerPage(ctx, "protection-lost", weakening, since)
 }
 
-func (d *drill) reviveDefaultRole(ctx context.Context) error {
+func (d *story) reviveDefaultRole(ctx context.Context) error {
 	const weakening = "the superuser cassandra has its default password again"
 	d.say("planted: " + weakening)
 
@@ -81,7 +81,7 @@ func (d *drill) reviveDefaultRole(ctx context.Context) error {
 }
 
 // dismissReopening ends the notice that the weakenings have left. Only a person can end it.
-func (d *drill) dismissReopening(ctx context.Context) error {
+func (d *story) dismissReopening(ctx context.Context) error {
 	out, err := d.enter(ctx, "csm protection dismiss shop --reason drill")
 	if err != nil {
 		return err

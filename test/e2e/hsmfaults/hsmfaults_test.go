@@ -1,6 +1,6 @@
-//go:build linux
+//go:build linux && components
 
-package main
+package hsmfaults
 
 import (
 	"context"
@@ -12,12 +12,15 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 var regions = []string{"eu-west", "us-east", "ap-south"}
@@ -25,31 +28,43 @@ var regions = []string{"eu-west", "us-east", "ap-south"}
 // caKeys counts the three keys that init makes, and the root and issuing CAs of prod.
 var caKeys = 3 + 1 + len(regions)
 
-type drill struct {
-	began          time.Time
-	plane          *controllers.Plane
-	hsms           []*networkHSM
-	load           *load
-	checks, broken int
-	hosts          *process.Range
+type story struct {
+	t     *testing.T
+	began time.Time
+	plane *controllers.Plane
+	hsms  []*networkHSM
+	load  *load
+	hosts *process.Range
 }
 
-func (d *drill) say(format string, args ...any) {
-	fmt.Printf("%6.1fs  %s\n", time.Since(d.began).Seconds(), fmt.Sprintf(format, args...))
-}
+func TestCertificatesAreIssuedWhileHSMsFail(t *testing.T) {
+	tier.Full(t)
+	rudehsm.UseHelper(t)
+	bin, dir := programs.Dir(t), t.TempDir()
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer cancel()
 
-// check counts what must hold.
-func (d *drill) check(held bool, format string, args ...any) {
-	d.checks++
-	mark := "ok"
-	if !held {
-		d.broken++
-		mark = "FAILED"
+	d := &story{t: t, began: time.Now()}
+	defer d.close()
+	if err := d.run(ctx, bin, dir); err != nil {
+		t.Fatal(err)
 	}
-	d.say("  %-6s  %s", mark, fmt.Sprintf(format, args...))
 }
 
-func (d *drill) close() {
+func (d *story) say(format string, args ...any) {
+	fmt.Fprintf(d.t.Output(), "%6.1fs  %s\n", time.Since(d.began).Seconds(), fmt.Sprintf(format, args...))
+}
+
+func (d *story) check(held bool, format string, args ...any) {
+	d.t.Helper()
+	if !held {
+		d.t.Errorf("not so: "+format, args...)
+		return
+	}
+	d.say("  ok  "+format, args...)
+}
+
+func (d *story) close() {
 	if d.plane != nil {
 		d.plane.Stop()
 	}
@@ -61,14 +76,7 @@ func (d *drill) close() {
 	}
 }
 
-func (d *drill) run(ctx context.Context, bin, dir string) error {
-	dir, err := prepare(dir)
-	if err != nil {
-		return err
-	}
-	if bin, err = filepath.Abs(bin); err != nil {
-		return err
-	}
+func (d *story) run(ctx context.Context, bin, dir string) error {
 	root, err := d.found(ctx, bin, dir)
 	if err != nil {
 		return err
@@ -100,7 +108,7 @@ func (d *drill) run(ctx context.Context, bin, dir string) error {
 }
 
 // found starts the HSMs and the controllers, and makes the CA.
-func (d *drill) found(ctx context.Context, bin, dir string) (*x509.Certificate, error) {
+func (d *story) found(ctx context.Context, bin, dir string) (*x509.Certificate, error) {
 	for n := range regions {
 		h, err := newNetworkHSM(filepath.Join(dir, fmt.Sprintf("hsm%d", n+1)))
 		if err != nil {
@@ -154,14 +162,14 @@ func (d *drill) found(ctx context.Context, bin, dir string) (*x509.Certificate, 
 
 type tokenState struct{ Name, State, Problem string }
 
-func (d *drill) tokens(ctx context.Context) (out []tokenState, err error) {
+func (d *story) tokens(ctx context.Context) (out []tokenState, err error) {
 	var list struct{ Items []tokenState }
 	err = d.plane.API.Do(ctx, http.MethodGet, "/v1/system/tokens", nil, &list)
 	return list.Items, err
 }
 
 // until waits for the state of a controller's token, and gives the time that it took.
-func (d *drill) until(ctx context.Context, n int, ready bool) (time.Duration, error) {
+func (d *story) until(ctx context.Context, n int, ready bool) (time.Duration, error) {
 	began := time.Now()
 	name := "system/tokens/" + d.plane.Controllers[n].Name + ".hsm"
 	err := controllers.Eventually(ctx, 40*time.Second, func() error {
@@ -177,7 +185,7 @@ func (d *drill) until(ctx context.Context, n int, ready bool) (time.Duration, er
 }
 
 // keysStayed looks for a key that could leave its HSM.
-func (d *drill) keysStayed(ctx context.Context) error {
+func (d *story) keysStayed(ctx context.Context) error {
 	keys, leave := 0, 0
 	for _, c := range d.plane.Controllers {
 		var list struct{ Items []struct{ Extractable bool } }
@@ -226,7 +234,7 @@ var events = []event{
 }
 
 // event has a fault happen under load, and watches what comes of it.
-func (d *drill) event(ctx context.Context, e event) error {
+func (d *story) event(ctx context.Context, e event) error {
 	c := d.plane.Controllers[e.hsm]
 	failed, sent := d.load.failed.Load(), d.load.sent.Load()
 	d.load.look()
