@@ -37,40 +37,40 @@ const (
 )
 
 // do runs one action. A nil error means that the action finished, whatever state it left the node in.
-func (n *Node) do(ctx context.Context, s *cassandra.Store, a decide.Action) error {
-	n.trace = ""
-	n.log.Info("begin", "store", s.Name, "do", a.Do, "reason", a.Reason, "why", a.Message)
+func (mv *mover) do(ctx context.Context, s *cassandra.Store, a decide.Action) error {
+	mv.trace = ""
+	mv.log.Info("begin", "store", s.Name, "do", a.Do, "reason", a.Reason, "why", a.Message)
 	switch a.Do {
 	case decide.Settle:
-		return n.settle(ctx, s)
+		return mv.settle(ctx, s)
 	case decide.Restore:
-		o, err := n.installer.Restore(ctx, n.site(s))
-		n.tellOutcome(s.Name, o)
+		o, err := mv.installer.Restore(ctx, mv.site(s))
+		mv.tellOutcome(s.Name, o)
 		return err
 	case decide.Install:
-		return n.install(ctx, s, a)
+		return mv.install(ctx, s, a)
 	case decide.Order:
-		return n.order(ctx, s)
+		return mv.order(ctx, s)
 	case decide.Prove:
-		return n.prove(ctx, s, a)
+		return mv.prove(ctx, s, a)
 	case decide.Reprove:
-		o, err := n.installer.Reprove(ctx, n.site(s))
-		n.tellOutcome(s.Name, o)
+		o, err := mv.installer.Reprove(ctx, mv.site(s))
+		mv.tellOutcome(s.Name, o)
 		return err
 	}
 	return nil
 }
 
 // after records the result of an action and, if it failed, when to retry it.
-func (n *Node) after(store string, a decide.Action, err error) {
-	if n.o.Notify != nil {
-		n.o.Notify(store, a, err)
+func (mv *mover) after(store string, a decide.Action, err error) {
+	if mv.o.Notify != nil {
+		mv.o.Notify(store, a, err)
 	}
 	if err == nil {
-		delete(n.attempts, store)
-		delete(n.failures, store)
-		delete(n.rest, store)
-		n.log.Info("done", "store", store, "do", a.Do, n.trace.attr())
+		delete(mv.attempts, store)
+		delete(mv.failures, store)
+		delete(mv.rest, store)
+		mv.log.Info("done", "store", store, "do", a.Do, mv.trace.attr())
 		return
 	}
 	f := fault.From(err)
@@ -78,36 +78,36 @@ func (n *Node) after(store string, a decide.Action, err error) {
 	if decide.Claimed(a) && (f.Reason == "wave-busy" || unheard[f.Reason]) {
 		level = slog.LevelInfo // not a failure: the claim is granted later
 	}
-	n.log.Log(context.Background(), level, "not done", "store", store, "do", a.Do, "reason", f.Reason, "error", f.Error(), n.trace.attr())
-	now := n.o.Clock.Now()
+	mv.log.Log(context.Background(), level, "not done", "store", store, "do", a.Do, "reason", f.Reason, "error", f.Error(), mv.trace.attr())
+	now := mv.o.Clock.Now()
 	if a.Do == decide.Reprove {
-		n.rest[store] = now.Add(stepBackoff.Pause(n.failures[store]))
-		n.failures[store]++
+		mv.rest[store] = now.Add(stepBackoff.Pause(mv.failures[store]))
+		mv.failures[store]++
 		return
 	}
-	att := &decide.Attempt{Do: a.Do, Reason: f.Reason, Message: f.Error(), Generation: n.targetGeneration(store)}
+	att := &decide.Attempt{Do: a.Do, Reason: f.Reason, Message: f.Error(), Generation: mv.targetGeneration(store)}
 	switch {
 	case unheard[f.Reason] && decide.Claimed(a):
 		// The controllers have not processed our latest report yet (they accept one a second), or we have not received
 		// their latest target.
-		att.Again = now.Add(staleFactsBackoff.Pause(n.failures[store]))
-		if n.failures[store]++; n.failures[store]%unheardFor == 0 {
+		att.Again = now.Add(staleFactsBackoff.Pause(mv.failures[store]))
+		if mv.failures[store]++; mv.failures[store]%unheardFor == 0 {
 			// The controllers may have missed a report. A new stream starts by sending all facts.
-			n.log.Warn("the controllers have outdated facts of this node; reporting again", "store", store, "reason", f.Reason)
-			n.client.Reconnect()
+			mv.log.Warn("the controllers have outdated facts of this node; reporting again", "store", store, "reason", f.Reason)
+			mv.client.Reconnect()
 		}
 	case f.RetryAfter > 0:
 		att.Again = now.Add(f.RetryAfter)
 	case f.Reason == "wave-busy":
 		att.Again = now.Add(2 * time.Minute) // a fallback: the controllers normally announce a free wave sooner
 	case lacksProof(err) || f.Code == fault.Unavailable || f.Code == fault.Unknown || f.Code == fault.Stale:
-		att.Again = now.Add(outageBackoff.Pause(n.failures[store]))
-		n.failures[store]++
+		att.Again = now.Add(outageBackoff.Pause(mv.failures[store]))
+		mv.failures[store]++
 	default:
-		att.Again = now.Add(stepBackoff.Pause(n.failures[store]))
-		n.failures[store]++
+		att.Again = now.Add(stepBackoff.Pause(mv.failures[store]))
+		mv.failures[store]++
 	}
-	n.attempts[store] = att
+	mv.attempts[store] = att
 }
 
 // unheardFor is how many consecutive refusals from unheard make the agent reconnect and resend all facts.
@@ -119,51 +119,40 @@ var unheard = map[string]bool{"store-changed": true, "no-store": true, "generati
 	"store-foreign": true, "not-first": true}
 
 // reopened clears the backoff of claims refused with "wave-busy" once claims may be open again.
-func (n *Node) reopened() {
-	n.mu.Lock()
-	open := n.reopen
-	n.reopen = false
-	n.mu.Unlock()
+func (mv *mover) reopened() {
+	mv.mu.Lock()
+	open := mv.reopen
+	mv.reopen = false
+	mv.mu.Unlock()
 	if !open {
 		return
 	}
-	for s, a := range n.attempts {
+	for s, a := range mv.attempts {
 		if a.Reason == "wave-busy" {
-			delete(n.attempts, s)
+			delete(mv.attempts, s)
 		}
 	}
 }
 
-func (n *Node) targetGeneration(store string) uint64 {
-	if t := n.targetOf(store); t != nil {
+func (mv *mover) targetGeneration(store string) uint64 {
+	if t := mv.targetOf(store); t != nil {
 		return t.Generation
 	}
 	return 0
 }
 
-func (n *Node) targetOf(store string) *agentv1.StoreTarget {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for _, t := range n.target.GetStores() {
-		if t.Store == store {
-			return t
-		}
-	}
-	return nil
-}
-
-func (n *Node) anchors() ([]*x509.Certificate, error) {
-	n.mu.Lock()
-	ders := n.target.GetAnchors()
-	n.mu.Unlock()
+func (mv *mover) anchors() ([]*x509.Certificate, error) {
+	mv.mu.Lock()
+	ders := mv.target.GetAnchors()
+	mv.mu.Unlock()
 	return certificate.ParseAll(ders)
 }
 
 // withdrawn returns the fingerprints of the anchors that the controllers want removed.
-func (n *Node) withdrawn() (out [][32]byte) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for _, w := range n.target.GetWithdrawn() {
+func (mv *mover) withdrawn() (out [][32]byte) {
+	mv.mu.Lock()
+	defer mv.mu.Unlock()
+	for _, w := range mv.target.GetWithdrawn() {
 		if len(w) == 32 {
 			out = append(out, [32]byte(w))
 		}
@@ -179,40 +168,20 @@ var (
 	callBackoff       = backoff.Policy{First: 200 * time.Millisecond, Max: 3 * time.Second}
 )
 
-// call runs f with a deadline and retries it, for up to total, while the outcome is unknown or no controller answers.
-// Retrying is safe: a request ID or a claim makes every call idempotent.
-func (n *Node) call(ctx context.Context, total time.Duration, f func(context.Context, agentv1.AgentServiceClient) error) error {
-	ctx, cancel := context.WithTimeout(ctx, total)
-	defer cancel()
-	for try := 0; ; try++ {
-		one, stop := context.WithTimeout(ctx, callFor)
-		err := n.client.Call(one, f)
-		stop()
-		if err == nil || !fault.Is(err, fault.Unavailable) && !fault.Is(err, fault.Unknown) || fault.From(err).RetryAfter > 0 {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-n.o.Clock.After(callBackoff.Pause(try)):
-		}
-	}
-}
-
 // inTurn calls ask and retries after the delay that a busy signer asks for, for up to turnFor.
-func (n *Node) inTurn(ctx context.Context, ask func() error) error {
-	for end := n.now().Add(turnFor); ; {
+func (mv *mover) inTurn(ctx context.Context, ask func() error) error {
+	for end := mv.now().Add(turnFor); ; {
 		err := ask()
 		after := time.Duration(0)
 		if err != nil {
 			after = fault.From(err).RetryAfter
 		}
-		if after <= 0 || n.now().Add(after).After(end) {
+		if after <= 0 || mv.now().Add(after).After(end) {
 			return err
 		}
-		n.log.Info("the signer is busy", "back_in", after)
+		mv.log.Info("the signer is busy", "back_in", after)
 		select {
-		case <-n.o.Clock.After(after):
+		case <-mv.o.Clock.After(after):
 		case <-ctx.Done():
 			return err
 		}
@@ -225,18 +194,18 @@ func requestID() string {
 	return hex.EncodeToString(b)
 }
 
-func (n *Node) claim(ctx context.Context, s *cassandra.Store, kind agentv1.MoveKind, t *agentv1.StoreTarget) (string, error) {
-	f, id := n.factsOf(s.Name), n.folder.Identity()
+func (mv *mover) claim(ctx context.Context, s *cassandra.Store, kind agentv1.MoveKind, t *agentv1.StoreTarget) (string, error) {
+	f, id := mv.factsOf(s.Name), mv.folder.Identity()
 	req := &agentv1.ClaimMoveRequest{Node: id.Node, Incarnation: id.Incarnation, Store: s.Name, Generation: t.Generation,
 		Kind: kind, PlanHash: t.PlanHash,
 		KeystoreSha256: f.KeystoreSha256, TruststoreSha256: f.TruststoreSha256}
-	return n.unanswered.claim(req, func() (string, error) {
+	return mv.unanswered.claim(req, func() (string, error) {
 		var r *agentv1.ClaimMoveResponse
-		err := n.call(ctx, n.o.ClaimFor, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
+		err := mv.call(ctx, mv.o.ClaimFor, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
 			r, err = c.ClaimMove(ctx, req)
 			return err
 		})
-		n.trace, n.peerAnchors = moveTrace(r.GetTraceparent()), r.GetPeerAnchors()
+		mv.trace, mv.peerAnchors = moveTrace(r.GetTraceparent()), r.GetPeerAnchors()
 		return r.GetClaim(), err
 	})
 }
@@ -262,44 +231,44 @@ func (u unansweredClaims) claim(r *agentv1.ClaimMoveRequest, ask func() (string,
 }
 
 // install moves one store: claim, key, certificate, transaction, report.
-func (n *Node) install(ctx context.Context, s *cassandra.Store, a decide.Action) error {
-	t := n.targetOf(s.Name)
+func (mv *mover) install(ctx context.Context, s *cassandra.Store, a decide.Action) error {
+	t := mv.targetOf(s.Name)
 	if t == nil {
 		return fault.New(fault.Stale, "no-target", "the target went away")
 	}
-	claim, err := n.claim(ctx, s, a.Move, t)
+	claim, err := mv.claim(ctx, s, a.Move, t)
 	if err != nil {
 		return err
 	}
-	ctx = n.trace.context(ctx)
-	began := n.o.Clock.Now()
-	p, err := n.plan(ctx, s, t, claim, a.Move)
+	ctx = mv.trace.context(ctx)
+	began := mv.o.Clock.Now()
+	p, err := mv.plan(ctx, s, t, claim, a.Move)
 	if err != nil {
-		return n.reportRefused(ctx, s, claim, err, n.o.Clock.Since(began))
+		return mv.reportRefused(ctx, s, claim, err, mv.o.Clock.Since(began))
 	}
-	o, err := n.installer.Run(ctx, p)
+	o, err := mv.installer.Run(ctx, p)
 	if install.Left(err) {
 		return err // the claim is reported when the move is settled
 	}
-	if rerr := n.report(ctx, s, claim, &o); rerr != nil && !lacksProof(rerr) {
-		n.log.Warn("storing the result of a change until a controller accepts it", "claim", claim, "error", rerr)
+	if rerr := mv.report(ctx, s, claim, &o); rerr != nil && !lacksProof(rerr) {
+		mv.log.Warn("storing the result of a change until a controller accepts it", "claim", claim, "error", rerr)
 	}
 	return err
 }
 
 // plan builds the install plan for a move, with a new key and certificate if the move needs them.
-func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, claim string,
+func (mv *mover) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, claim string,
 	kind agentv1.MoveKind) (install.Plan, error) {
-	f := n.factsOf(s.Name)
-	p := install.Plan{Site: n.site(s), Claim: claim, Generation: t.Generation,
+	f := mv.factsOf(s.Name)
+	p := install.Plan{Site: mv.site(s), Claim: claim, Generation: t.Generation,
 		Given: len(f.LeafSha256) > 0 && bytes.Equal(f.LeafSha256, t.LeafSha256)}
-	p.NoWayBack = f.GetNotAfter() != nil && (!n.now().Before(f.NotAfter.AsTime()) || n.now().Before(n.births[string(f.LeafSha256)]))
-	p.Neighbour = n.neighbour(claim, s.Name)
+	p.NoWayBack = f.GetNotAfter() != nil && (!mv.now().Before(f.NotAfter.AsTime()) || mv.now().Before(mv.births[string(f.LeafSha256)]))
+	p.Neighbour = mv.neighbour(claim, s.Name)
 	if p.Site.Instance.ChecksPeerIdentity() {
-		p.Peers, p.IsRingListed = n.peers(ctx, p.Site.Instance), len(n.memberAddresses()) > 0
+		p.Peers, p.IsRingListed = mv.peers(ctx, p.Site.Instance), len(mv.memberAddresses()) > 0
 	}
 	var err error
-	if p.Anchors, err = n.anchorsOf(s); err != nil {
+	if p.Anchors, err = mv.anchorsOf(s); err != nil {
 		return p, err
 	}
 	if p.Names, err = certificate.ParseNames(t.GetNames().GetDns(), t.GetNames().GetIps(), t.GetNames().GetUris()); err != nil {
@@ -309,7 +278,7 @@ func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTar
 	case agentv1.MoveKind_MOVE_KIND_TRUST:
 		return p, nil
 	case agentv1.MoveKind_MOVE_KIND_SHRINK:
-		p.Shrink, p.Withdraw = true, n.withdrawnFrom(s)
+		p.Shrink, p.Withdraw = true, mv.withdrawnFrom(s)
 		return p, nil
 	case agentv1.MoveKind_MOVE_KIND_GIVE_BACK:
 		if len(t.KeptSha256) != len(p.GiveBack) {
@@ -318,17 +287,17 @@ func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTar
 		copy(p.GiveBack[:], t.KeptSha256)
 		return p, nil
 	}
-	if err := n.installer.CheckBudget(ctx, p); err != nil {
+	if err := mv.installer.CheckBudget(ctx, p); err != nil {
 		return p, err
 	}
 	if servedSum(t) != nil {
-		return p, n.useOrdered(ctx, s, t, &p)
+		return p, mv.useOrdered(ctx, s, t, &p)
 	}
-	return p, n.issue(ctx, s, t, &p)
+	return p, mv.issue(ctx, s, t, &p)
 }
 
 // issue generates the plan's key and asks the controllers for its certificate.
-func (n *Node) issue(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, p *install.Plan) error {
+func (mv *mover) issue(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, p *install.Plan) error {
 	key, err := algorithm.Generate(s.KeyAlgorithm(algorithm.Key(t.KeyAlgorithm)), rand.Reader)
 	if err != nil {
 		return err
@@ -339,8 +308,8 @@ func (n *Node) issue(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTa
 	}
 	req := &agentv1.IssueCertificateRequest{Claim: p.Claim, RequestId: requestID(), Store: s.Name, Csr: csr, ServedSha256: servedSum(t)}
 	var r *agentv1.IssueCertificateResponse
-	if err := n.inTurn(ctx, func() error {
-		return n.call(ctx, issueFor, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
+	if err := mv.inTurn(ctx, func() error {
+		return mv.call(ctx, issueFor, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
 			r, err = c.IssueCertificate(ctx, req)
 			return err
 		})
@@ -351,24 +320,24 @@ func (n *Node) issue(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTa
 	if err != nil {
 		return err
 	}
-	n.log.Info("certificate issued", "store", s.Name, "certificate", r.Certificate, "names", p.Names.String())
+	mv.log.Info("certificate issued", "store", s.Name, "certificate", r.Certificate, "names", p.Names.String())
 	p.Key, p.Chain, p.Classical = key, chain, r.Classical
 	return nil
 }
 
 // prove verifies an installed but unproven store under a claim: first locally, then through neighbours.
-func (n *Node) prove(ctx context.Context, s *cassandra.Store, a decide.Action) error {
-	t, f := n.targetOf(s.Name), n.factsOf(s.Name)
+func (mv *mover) prove(ctx context.Context, s *cassandra.Store, a decide.Action) error {
+	t, f := mv.targetOf(s.Name), mv.factsOf(s.Name)
 	if t == nil {
 		return fault.New(fault.Stale, "no-target", "the target went away")
 	}
-	claim, err := n.claim(ctx, s, a.Move, t)
+	claim, err := mv.claim(ctx, s, a.Move, t)
 	if err != nil {
 		return err
 	}
-	ctx = n.trace.context(ctx)
-	began := n.o.Clock.Now()
-	o, err := n.installer.Reprove(ctx, n.site(s))
+	ctx = mv.trace.context(ctx)
+	began := mv.o.Clock.Now()
+	o, err := mv.installer.Reprove(ctx, mv.site(s))
 	if err == nil && o == nil {
 		err = fault.New(fault.Unavailable, "cassandra-down", "Cassandra stopped before its new certificate could be proved").
 			Do("it is tried again when it is up")
@@ -383,21 +352,21 @@ func (n *Node) prove(ctx context.Context, s *cassandra.Store, a decide.Action) e
 		var leaf [32]byte
 		copy(leaf[:], f.LeafSha256)
 		// The main loop reports nothing while it waits, and no step of a migration advances.
-		waiting, cancel := context.WithTimeout(ctx, cmp.Or(n.o.Install.NeighbourFor, install.DefaultNeighbourFor))
+		waiting, cancel := context.WithTimeout(ctx, cmp.Or(mv.o.Install.NeighbourFor, install.DefaultNeighbourFor))
 		defer cancel()
 		var proofs []*agentv1.Proof
-		if proofs, err = n.neighbour(claim, s.Name)(waiting, leaf, s.Ports); err == nil {
+		if proofs, err = mv.neighbour(claim, s.Name)(waiting, leaf, s.Ports); err == nil {
 			out.Proofs = append(out.Proofs, proofs...)
 			err = accepted(proofs, leaf)
 		}
 	}
-	out.Took = n.o.Clock.Since(began)
+	out.Took = mv.o.Clock.Since(began)
 	if err != nil {
 		// Leave the files in place: they are no worse than before. The next attempt takes a new claim.
 		f := fault.From(err)
 		out.Result, out.Reason, out.Detail = agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN, f.Reason, f.Error()
 	}
-	if rerr := n.report(ctx, s, claim, &out); rerr != nil && err == nil {
+	if rerr := mv.report(ctx, s, claim, &out); rerr != nil && err == nil {
 		err = rerr
 	}
 	return err
@@ -415,63 +384,63 @@ func accepted(proofs []*agentv1.Proof, leaf [32]byte) error {
 }
 
 // settle finishes an interrupted install and reports the result.
-func (n *Node) settle(ctx context.Context, s *cassandra.Store) error {
+func (mv *mover) settle(ctx context.Context, s *cassandra.Store) error {
 	// Do not ask a neighbour, because the claim may have expired. The report carries only the local proof. The
 	// neighbours' proof follows under a new claim.
-	o, err := n.installer.Recover(ctx, n.site(s))
+	o, err := mv.installer.Recover(ctx, mv.site(s))
 	if o != nil && o.Claim != "" {
-		if kerr := n.keep(s, o.Claim, o); kerr != nil {
-			n.log.Error("failed to store the result of a change", "error", kerr)
+		if kerr := mv.keep(s, o.Claim, o); kerr != nil {
+			mv.log.Error("failed to store the result of a change", "error", kerr)
 		}
 	}
-	n.tellOutcome(s.Name, o)
+	mv.tellOutcome(s.Name, o)
 	return err
 }
 
-func (n *Node) settleAll(ctx context.Context) error {
-	if n.mode() != agentv1.Mode_MODE_MANAGE {
+func (mv *mover) settleAll(ctx context.Context) error {
+	if mv.mode() != agentv1.Mode_MODE_MANAGE {
 		return nil
 	}
-	if n.folder.Copied() { // the journal describes the files of another machine
+	if mv.folder.Copied() { // the journal describes the files of another machine
 		return nil
 	}
 
 	var first error
-	for _, s := range n.storesNow() {
-		if n.factsOf(s.Name).State != agentv1.InstallState_INSTALL_STATE_MOVING {
+	for _, s := range mv.storesNow() {
+		if mv.factsOf(s.Name).State != agentv1.InstallState_INSTALL_STATE_MOVING {
 			continue
 		}
-		if err := n.settle(ctx, s); err != nil && first == nil {
+		if err := mv.settle(ctx, s); err != nil && first == nil {
 			first = err
 		}
 	}
 	return first
 }
 
-func (n *Node) tellOutcome(store string, o *install.Outcome) {
+func (mv *mover) tellOutcome(store string, o *install.Outcome) {
 	if o == nil {
 		return
 	}
-	n.counters.Count(o)
-	n.log.Info("outcome", "store", store, "result", o.Result.String(), "state", o.State.String(), "reason", o.Reason,
+	mv.counters.Count(o)
+	mv.log.Info("outcome", "store", store, "result", o.Result.String(), "state", o.State.String(), "reason", o.Reason,
 		"detail", o.Detail, "took", o.Took)
 }
 
 // reportRefused ends a claim under which nothing was written.
-func (n *Node) reportRefused(ctx context.Context, s *cassandra.Store, claim string, cause error, took time.Duration) error {
+func (mv *mover) reportRefused(ctx context.Context, s *cassandra.Store, claim string, cause error, took time.Duration) error {
 	f := fault.From(cause)
 	o := &install.Outcome{Result: agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED, Claim: claim, Store: s.Name, Reason: f.Reason,
 		Detail: f.Error(), Took: took}
-	if err := n.report(ctx, s, claim, o); err != nil {
-		n.log.Warn("storing the result of a change until a controller accepts it", "claim", claim, "error", err)
+	if err := mv.report(ctx, s, claim, o); err != nil {
+		mv.log.Warn("storing the result of a change until a controller accepts it", "claim", claim, "error", err)
 	}
 	return cause
 }
 
-func (n *Node) message(s *cassandra.Store, claim string, o *install.Outcome) *agentv1.ReportMoveRequest {
-	n.outcomes++
-	r := &agentv1.ReportMoveRequest{Claim: claim, Outcome: o.Result, Store: n.facts(s), Proofs: o.Proofs, Took: durationpb.New(o.Took)}
-	r.Steps = n.trace.steps(o)
+func (mv *mover) message(s *cassandra.Store, claim string, o *install.Outcome) *agentv1.ReportMoveRequest {
+	mv.outcomes++
+	r := &agentv1.ReportMoveRequest{Claim: claim, Outcome: o.Result, Store: mv.facts(s), Proofs: o.Proofs, Took: durationpb.New(o.Took)}
+	r.Steps = mv.trace.steps(o)
 	if len(r.Proofs) > 32 {
 		r.Proofs = r.Proofs[len(r.Proofs)-32:]
 	}
@@ -487,31 +456,31 @@ func (n *Node) message(s *cassandra.Store, claim string, o *install.Outcome) *ag
 	return r
 }
 
-func (n *Node) keep(s *cassandra.Store, claim string, o *install.Outcome) error {
-	return n.folder.KeepReport(n.message(s, claim, o))
+func (mv *mover) keep(s *cassandra.Store, claim string, o *install.Outcome) error {
+	return mv.folder.KeepReport(mv.message(s, claim, o))
 }
 
 // report saves the outcome to disk and sends it.
-func (n *Node) report(ctx context.Context, s *cassandra.Store, claim string, o *install.Outcome) error {
-	r := n.message(s, claim, o)
-	if err := n.folder.KeepReport(r); err != nil {
-		n.log.Error("failed to store the result of a change", "error", err)
+func (mv *mover) report(ctx context.Context, s *cassandra.Store, claim string, o *install.Outcome) error {
+	r := mv.message(s, claim, o)
+	if err := mv.folder.KeepReport(r); err != nil {
+		mv.log.Error("failed to store the result of a change", "error", err)
 	}
 
 	// The stream may reopen before the next look, and its Hello overrides the facts of this report.
-	if i := slices.Index(n.stores, n.factsOf(s.Name)); i >= 0 {
-		n.stores[i] = r.Store
-		n.prepareHello()
+	if i := slices.Index(mv.stores, mv.factsOf(s.Name)); i >= 0 {
+		mv.stores[i] = r.Store
+		mv.prepareHello()
 	}
 
-	return n.send(context.WithoutCancel(ctx), r, n.o.ClaimFor)
+	return mv.send(context.WithoutCancel(ctx), r, mv.o.ClaimFor)
 }
 
 // send reports one outcome. It drops a report that the controllers refuse for good; the store's facts still show the
 // result. The error "not-proved" means that the controllers recorded the move as unproven.
-func (n *Node) send(ctx context.Context, r *agentv1.ReportMoveRequest, total time.Duration) error {
+func (mv *mover) send(ctx context.Context, r *agentv1.ReportMoveRequest, total time.Duration) error {
 	post := func() error {
-		return n.call(ctx, total, func(ctx context.Context, c agentv1.AgentServiceClient) error {
+		return mv.call(ctx, total, func(ctx context.Context, c agentv1.AgentServiceClient) error {
 			_, err := c.ReportMove(ctx, r)
 			return err
 		})
@@ -520,11 +489,11 @@ func (n *Node) send(ctx context.Context, r *agentv1.ReportMoveRequest, total tim
 	var lacking error
 	if lacksProof(err) {
 		// The controllers need more proof. Report the move as unproven and prove it later under a new claim.
-		n.log.Warn("the controllers have not confirmed the verification yet", "claim", r.Claim, "error", err)
+		mv.log.Warn("the controllers have not confirmed the verification yet", "claim", r.Claim, "error", err)
 		lacking = err
 		r.Outcome = agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN
 		r.Detail = clip.Bytes(fault.From(err).Reason+": "+fault.From(err).Error(), 2048)
-		if kerr := n.folder.KeepReport(r); kerr != nil {
+		if kerr := mv.folder.KeepReport(r); kerr != nil {
 			return kerr
 		}
 		err = post()
@@ -532,7 +501,7 @@ func (n *Node) send(ctx context.Context, r *agentv1.ReportMoveRequest, total tim
 	switch {
 	case err == nil:
 		if r.Outcome == agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN && len(r.AfterSha256) > 0 {
-			if aerr := n.folder.Acknowledge(r.GetStore().GetStore(), r.AfterSha256); aerr != nil {
+			if aerr := mv.folder.Acknowledge(r.GetStore().GetStore(), r.AfterSha256); aerr != nil {
 				return aerr
 			}
 		}
@@ -540,9 +509,9 @@ func (n *Node) send(ctx context.Context, r *agentv1.ReportMoveRequest, total tim
 		fault.Is(err, fault.Unauthenticated), fault.HasReason(err, "too-many-calls"):
 		return err
 	default:
-		n.log.Warn("a report was refused; dropping it", "claim", r.Claim, "error", err)
+		mv.log.Warn("a report was refused; dropping it", "claim", r.Claim, "error", err)
 	}
-	if err := n.folder.DropReport(r.Claim); err != nil {
+	if err := mv.folder.DropReport(r.Claim); err != nil {
 		return err
 	}
 	return lacking
@@ -557,21 +526,21 @@ func lacksProof(err error) bool {
 const flushPause = 5 * time.Second
 
 // flush sends reports that were not acknowledged.
-func (n *Node) flush(ctx context.Context) {
-	n.reopened()
-	now := n.o.Clock.Now()
-	n.mu.Lock()
-	connected := n.online.Connected
-	n.mu.Unlock()
-	if left := n.flushAt.Sub(now); !connected || left > 0 && left <= flushPause { // left exceeds flushPause only if the clock was set back
+func (mv *mover) flush(ctx context.Context) {
+	mv.reopened()
+	now := mv.o.Clock.Now()
+	mv.mu.Lock()
+	connected := mv.online.Connected
+	mv.mu.Unlock()
+	if left := mv.flushAt.Sub(now); !connected || left > 0 && left <= flushPause { // left exceeds flushPause only if the clock was set back
 		return
 	}
-	for _, r := range n.folder.Reports() {
-		if err := n.send(ctx, r, callFor); err != nil && !lacksProof(err) {
-			n.log.Warn("a report was not accepted", "claim", r.Claim, "error", err)
-			n.flushAt, n.flushBroken = now.Add(flushPause), fault.From(err).Code == fault.Internal
+	for _, r := range mv.folder.Reports() {
+		if err := mv.send(ctx, r, callFor); err != nil && !lacksProof(err) {
+			mv.log.Warn("a report was not accepted", "claim", r.Claim, "error", err)
+			mv.flushAt, mv.flushBroken = now.Add(flushPause), fault.From(err).Code == fault.Internal
 			return
 		}
 	}
-	n.flushAt, n.flushBroken = now.Add(time.Second), false
+	mv.flushAt, mv.flushBroken = now.Add(time.Second), false
 }

@@ -19,25 +19,25 @@ type cachedLeaf struct {
 }
 
 // leafOf returns nil if the store has no certificate that can be read. The store's facts report that.
-func (n *Node) leafOf(s *cassandra.Store) *x509.Certificate {
-	sum := string(n.factsOf(s.Name).GetLeafSha256())
+func (in *instance) leafOf(s *cassandra.Store) *x509.Certificate {
+	sum := string(in.factsOf(s.Name).GetLeafSha256())
 	if sum == "" {
 		return nil
 	}
 
-	if n.certified[s.Name].sum != sum {
+	if in.certified[s.Name].sum != sum {
 		c, err := install.Certificate(s)
 		if err != nil || c.Leaf == nil {
 			return nil
 		}
-		n.certified[s.Name] = cachedLeaf{sum, c.Leaf}
+		in.certified[s.Name] = cachedLeaf{sum, c.Leaf}
 	}
-	return n.certified[s.Name].leaf
+	return in.certified[s.Name].leaf
 }
 
 // leafWithAddresses returns the certificate of a store if CSM has put it there for the node's addresses, or nil.
-func (n *Node) leafWithAddresses(s *cassandra.Store) *x509.Certificate {
-	facts, target := n.factsOf(s.Name), n.targetOf(s.Name)
+func (in *instance) leafWithAddresses(s *cassandra.Store) *x509.Certificate {
+	facts, target := in.factsOf(s.Name), in.targetOf(s.Name)
 	if target == nil || target.TrustOnly || facts.Generation == 0 || len(facts.LeafSha256) == 0 {
 		return nil
 	}
@@ -45,28 +45,28 @@ func (n *Node) leafWithAddresses(s *cassandra.Store) *x509.Certificate {
 	if g := target.Signing; g != nil && len(g.Ips) == 0 { // the operator chose certificates without addresses
 		return nil
 	}
-	return n.leafOf(s)
+	return in.leafOf(s)
 }
 
 // uncertifiedAddresses returns the addresses that the node has taken since CSM issued the certificate of a store.
-func (n *Node) uncertifiedAddresses(s *cassandra.Store) []string {
-	leaf := n.leafWithAddresses(s)
+func (in *instance) uncertifiedAddresses(s *cassandra.Store) []string {
+	leaf := in.leafWithAddresses(s)
 	if leaf == nil {
 		return nil
 	}
 
 	certified := certificate.OfCertificate(leaf).IPStrings()
-	return slices.DeleteFunc(slices.Clone(n.factsOf(s.Name).GetRequired().GetIps()), func(ip string) bool { return slices.Contains(certified, ip) })
+	return slices.DeleteFunc(slices.Clone(in.factsOf(s.Name).GetRequired().GetIps()), func(ip string) bool { return slices.Contains(certified, ip) })
 }
 
 // clientNameFindings reports a reverse name that is newer than the certificate, or that the controllers could not confirm.
 func (n *Node) clientNameFindings(s *cassandra.Store) []*agentv1.Finding {
-	if !slices.Contains(s.Ports, n.inst.CQLPort()) || n.followsManifest() { // a pod has the names of its rule
+	if !slices.Contains(s.Ports, n.inst.CQLPort()) || n.config.followsManifest() { // a pod has the names of its rule
 		return nil
 	}
 
 	n.mu.Lock()
-	names := n.checks.reverse.clientNames(n.inst)
+	names := n.checked.reverse.clientNames(n.inst)
 	n.mu.Unlock()
 	if len(names) == 0 {
 		return nil

@@ -23,65 +23,67 @@ const (
 	auditReserve = 2 << 30
 )
 
+type auditWatcher struct{ *shared }
+
 // watchAuditLog follows Cassandra's audit log until ctx ends.
-func (n *Node) watchAuditLog(ctx context.Context) {
-	auditor, ok := n.o.Reloader.(reload.Auditor)
-	if !ok || !n.o.Examine {
+func (aw *auditWatcher) watchAuditLog(ctx context.Context) {
+	auditor, ok := aw.o.Reloader.(reload.Auditor)
+	if !ok || !aw.o.Examine {
 		return
 	}
-	w := auditlog.Open(auditlog.Options{File: filepath.Join(n.folder.Dir(), "audit-log.json"), Call: n.client.Call, Auditor: auditor,
-		Own: &n.protections.own})
+	w := auditlog.Open(auditlog.Options{File: filepath.Join(aw.folder.Dir(), "audit-log.json"), Call: aw.client.Call, Auditor: auditor,
+		Own: &aw.ownAttempts})
 	defer w.Close()
 
 	for ctx.Err() == nil {
-		n.pollAuditLog(ctx, w)
+		aw.pollAuditLog(ctx, w)
 		select {
 		case <-ctx.Done():
-		case <-n.o.Clock.After(auditlog.Interval):
+		case <-aw.o.Clock.After(auditlog.Interval):
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), auditlog.Interval)
 	defer cancel()
 	if err := w.StopLogging(ctx); err != nil {
-		n.log.Warn("failed to restore Cassandra's audit categories; will retry at the next start", "error", err)
+		aw.log.Warn("failed to restore Cassandra's audit categories; will retry at the next start", "error", err)
 	}
 }
 
-func (n *Node) pollAuditLog(ctx context.Context, w *auditlog.Watcher) {
-	n.mu.Lock()
-	inst, v := n.ownCert, auditlog.View{Now: n.o.Clock.Now(), Up: n.up, Target: n.target.GetUsage()}
-	n.mu.Unlock()
+func (aw *auditWatcher) pollAuditLog(ctx context.Context, w *auditlog.Watcher) {
+	aw.mu.Lock()
+	inst, v := aw.lastInst, auditlog.View{Now: aw.o.Clock.Now(), Up: aw.up, Target: aw.target.GetUsage()}
+	aw.mu.Unlock()
 	if inst == nil || inst.Product != "" {
 		return
 	}
-	v.Dir, v.Process = cmp.Or(inst.AuditOptions.Dir, filepath.Join(filepath.Dir(n.logFile(inst)), "audit")), inst.Process.ID
-	v.Refusal = n.queryLogRefusal(v.Dir)
+	v.Dir, v.Process = cmp.Or(inst.AuditOptions.Dir, filepath.Join(filepath.Dir(aw.logFile(inst)), "audit")), inst.Process.ID
+	v.Refusal = aw.queryLogRefusal(v.Dir)
 	ctx, cancel := context.WithTimeout(ctx, auditPollFor)
 	defer cancel()
 	if err := w.Poll(ctx, v); err != nil {
-		n.log.Debug("failed to report from Cassandra's audit log; will retry", "error", err)
+		aw.log.Debug("failed to report from Cassandra's audit log; will retry", "error", err)
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.auditFinding = nil; v.Up && inst.AuditOptions.Enabled {
+	aw.mu.Lock()
+	defer aw.mu.Unlock()
+	if aw.auditFinding = nil; v.Up && inst.AuditOptions.Enabled {
 		options := inst.AuditOptions
-		if jvm := n.observed.Facts.GetRuntime(); jvm != nil && jvm.AuditLog != nil { // nodetool can turn it off
+		if jvm := aw.observed.Facts.GetRuntime(); jvm != nil && jvm.AuditLog != nil { // nodetool can turn it off
 			options.Enabled = *jvm.AuditLog
 		}
-		n.auditFinding = judgeAuditLog(options, w)
+		aw.auditFinding = judgeAuditLog(options, w)
 	}
 }
 
-func (n *Node) logFile(inst *cassandra.Instance) string {
-	return cmp.Or(n.o.Instance.LogFile, inst.Process.LogFile, "/var/log/cassandra/system.log")
+func (sh *shared) logFile(inst *cassandra.Instance) string {
+	return cmp.Or(sh.o.Instance.LogFile, inst.Process.LogFile, "/var/log/cassandra/system.log")
 }
 
 // queryLogRefusal says why Cassandra must not log queries into a folder, or "".
-func (n *Node) queryLogRefusal(dir string) string {
-	if why, held := install.Held(n.o.Config.HoldFile); held {
+func (aw *auditWatcher) queryLogRefusal(dir string) string {
+	if why, held := install.Held(aw.o.Config.HoldFile); held {
 		return "the HOLD file stops all changes: " + why
 	}
-	if err := n.halted(); err != nil {
+	if err := aw.halted(); err != nil {
 		return fault.From(err).Message
 	}
 	if free, known := hostcheck.FreeBytes(dir); !known {

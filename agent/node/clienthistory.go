@@ -37,15 +37,15 @@ type clientHistory struct {
 }
 
 // readClientHistory must follow the survey of the connected clients.
-func (n *Node) readClientHistory(ctx context.Context, inst *cassandra.Instance, up bool) *agentv1.ClientHistory {
-	h, unseen := &n.health.history, ""
-	switch historian, ok := n.o.Reloader.(reload.Historian); {
+func (hc *healthChecker) readClientHistory(ctx context.Context, inst *cassandra.Instance, up bool) *agentv1.ClientHistory {
+	h, unseen := &hc.history, ""
+	switch historian, ok := hc.o.Reloader.(reload.Historian); {
 	case !up:
 		unseen = "Cassandra is down"
 	case !ok:
 		unseen = "nodetool cannot be run"
 	default:
-		if h.read(ctx, historian, n.o.Clock.Now()); h.err != nil {
+		if h.read(ctx, historian, hc.o.Clock.Now()); h.err != nil {
 			unseen = clip.Bytes(fault.From(h.err).Message, 250)
 		}
 	}
@@ -53,9 +53,9 @@ func (n *Node) readClientHistory(ctx context.Context, inst *cassandra.Instance, 
 	// The agent connects from one of the first three.
 	own := sync.OnceValue(func() []netip.Addr {
 		local := []netip.Addr{inst.CQLPort().Address.Unmap(), netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
-		return append(local, h.resolve(ctx, n.o.Config.Controllers)...)
+		return append(local, h.resolve(ctx, hc.o.Config.Controllers)...)
 	})
-	out := h.Add(h.record, func(a netip.Addr) bool { return slices.Contains(own(), a) }, n.o.Clock.Now())
+	out := h.Add(h.record, func(a netip.Addr) bool { return slices.Contains(own(), a) }, hc.o.Clock.Now())
 
 	if out.Unseen = unseen; !inst.Process.Started.IsZero() {
 		out.Since = timestamppb.New(inst.Process.Started)

@@ -37,27 +37,27 @@ func clientPort(inst *cassandra.Instance) (links.Port, bool) {
 }
 
 // noteClients records the open application connections, which keep their certificates across a reload.
-func (n *Node) noteClients() {
-	p, ok := clientPort(n.inst)
+func (lc *linkCloser) noteClients() {
+	p, ok := clientPort(lc.inst)
 	if !ok {
 		return
 	}
-	if err := n.links.clients.Record(p); err != nil {
-		n.log.Debug("failed to record application connections", "error", err)
+	if err := lc.clientBook.Record(p); err != nil {
+		lc.log.Debug("failed to record application connections", "error", err)
 	}
-	n.mu.Lock()
-	n.health.reloaded = n.o.Clock.Now()
-	n.mu.Unlock()
-	n.healthSoon()
+	lc.mu.Lock()
+	lc.health.reloaded = lc.o.Clock.Now()
+	lc.mu.Unlock()
+	lc.healthAsked.send()
 }
 
 // everyHealth returns the delay until the next health check.
-func (n *Node) everyHealth(every time.Duration) time.Duration {
-	n.mu.Lock()
-	since := n.o.Clock.Since(n.health.reloaded)
-	failed := n.health.clients.GetReason() == "cql-failed"
-	n.mu.Unlock()
-	if since < clientsFor && (failed || len(n.links.clients.Memory().Old) > 0) {
+func (hc *healthChecker) everyHealth(every time.Duration) time.Duration {
+	hc.mu.Lock()
+	since := hc.o.Clock.Since(hc.health.reloaded)
+	failed := hc.health.clients.GetReason() == "cql-failed"
+	hc.mu.Unlock()
+	if since < clientsFor && (failed || len(hc.clientBook.Memory().Old) > 0) {
 		return min(every, clientsEvery, max(healthPause, since))
 	}
 	return every
@@ -65,18 +65,16 @@ func (n *Node) everyHealth(every time.Duration) time.Duration {
 
 // freshClients returns a function that reports whether a connection was certainly opened after Cassandra began to serve
 // leaf. If that cannot be determined, it returns nil and puts the reason in c.
-func (n *Node) freshClients(inst *cassandra.Instance, leaf []byte, c *agentv1.ClientFacts) func(netip.AddrPort) bool {
+func (hc *healthChecker) freshClients(inst *cassandra.Instance, leaf []byte, c *agentv1.ClientFacts) func(netip.AddrPort) bool {
 	p, ok := clientPort(inst)
 	if !ok || len(leaf) == 0 {
 		c.FreshUnseen = "the CQL port speaks no TLS"
 		return nil
 	}
-	book := n.links.clients
-	n.mu.Lock()
-	changed := !bytes.Equal(n.health.leaf, leaf)
-	n.health.leaf = leaf
-	n.mu.Unlock()
-	if m := book.Memory(); changed && n.o.Clock.Since(m.Recorded) > swapWithin {
+	book := hc.clientBook
+	changed := !bytes.Equal(hc.leaf, leaf)
+	hc.leaf = leaf
+	if m := book.Memory(); changed && hc.o.Clock.Since(m.Recorded) > swapWithin {
 		if err := book.Record(p); err != nil { // the time of the swap is unknown, so all open connections count as old
 			c.FreshUnseen = clip.Bytes(fault.From(err).Error(), 500)
 			return nil
@@ -105,12 +103,12 @@ func (n *Node) freshClients(inst *cassandra.Instance, leaf []byte, c *agentv1.Cl
 const maxSources = 16
 
 // linkSources returns the local addresses of the links that Cassandra has opened. While it has none, the last result holds.
-func (n *Node) linkSources(inst *cassandra.Instance) []netip.Addr {
-	n.mu.Lock()
-	port := links.PortOf(inst).InRing(n.ring.view)
-	n.mu.Unlock()
+func (lc *linkCloser) linkSources(inst *cassandra.Instance) []netip.Addr {
+	lc.mu.Lock()
+	port := links.PortOf(inst).InRing(lc.ring.view)
+	lc.mu.Unlock()
 
-	all, _ := n.links.table.Links(port) // LinkFacts.unseen reports a table that cannot be read
+	all, _ := lc.linkTable.Links(port) // LinkFacts.unseen reports a table that cannot be read
 	var sources []netip.Addr
 	for _, l := range all {
 		if l.Outbound {
@@ -119,7 +117,7 @@ func (n *Node) linkSources(inst *cassandra.Instance) []netip.Addr {
 	}
 	slices.SortFunc(sources, netip.Addr.Compare)
 	if sources = slices.Compact(sources); len(sources) > 0 {
-		n.links.sources = sources[:min(len(sources), maxSources)]
+		lc.sources = sources[:min(len(sources), maxSources)]
 	}
-	return n.links.sources
+	return lc.sources
 }

@@ -35,8 +35,9 @@ func TestOnlyAConnectionThatIsCertainlyNewIsFresh(t *testing.T) {
 	inst := &cassandra.Instance{NativeTransport: true, RPC: netip.MustParseAddr("10.0.0.1"),
 		Listen: netip.MustParseAddr("10.0.0.1"), NativePort: 9042}
 	inst.Client.Enabled = true
-	n := &Node{inst: inst, o: Options{Clock: clock}, health: health{soon: make(chan struct{}, 1)}}
-	n.links.clients = links.Open(filepath.Join(t.TempDir(), ClientsFile), kernel, clock)
+	n := &healthChecker{shared: sharing(Options{Clock: clock})}
+	closer := &linkCloser{instance: &instance{shared: n.shared, inst: inst}}
+	n.clientBook = links.Open(filepath.Join(t.TempDir(), ClientsFile), kernel, clock)
 	observe := func(leaf string, a netip.AddrPort) (fresh, told bool) {
 		t.Helper()
 		c := &agentv1.ClientFacts{}
@@ -57,7 +58,7 @@ func TestOnlyAConnectionThatIsCertainlyNewIsFresh(t *testing.T) {
 	if fresh, _ := observe("one", kernel.connect(40001, 2)); !fresh {
 		t.Error("a connection that came under this leaf is old")
 	}
-	n.noteClients() // a reload brings the second leaf
+	closer.noteClients() // a reload brings the second leaf
 	after := kernel.connect(40002, 3)
 	for a, want := range map[netip.AddrPort]bool{before: false, after: true} {
 		if fresh, _ := observe("two", a); fresh != want {
@@ -95,8 +96,9 @@ func TestOnlyAConnectionThatIsCertainlyNewIsFresh(t *testing.T) {
 
 func TestAFailedCheckOfClientsIsRepeatedSoonAfterAReload(t *testing.T) {
 	clock := clockwork.NewFakeClockAt(at)
-	n := &Node{o: Options{Clock: clock}, health: health{reloaded: at.Add(-2 * time.Minute)}}
-	n.links.clients = links.Open(filepath.Join(t.TempDir(), ClientsFile), &sockets{}, clock)
+	n := &healthChecker{shared: sharing(Options{Clock: clock})}
+	n.health.reloaded = at.Add(-2 * time.Minute)
+	n.clientBook = links.Open(filepath.Join(t.TempDir(), ClientsFile), &sockets{}, clock)
 
 	for reason, want := range map[string]time.Duration{"": time.Hour, "cql-not-granted": time.Hour, "cql-failed": clientsEvery} {
 		n.health.clients = &agentv1.ClientFacts{Reason: reason}

@@ -48,16 +48,16 @@ func (s skew) undone(now reading) time.Duration { return s.undo - s.set(now) }
 // now returns the time used to check certificates, deadlines and freezes. It is this host's time without large steps
 // made while the stream was open. It never follows a controller's clock, which could be wrong and make stores look
 // expired.
-func (n *Node) now() time.Time {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.nowLocked()
+func (sh *shared) now() time.Time {
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	return sh.nowLocked()
 }
 
-// nowLocked is now for callers that hold n.mu.
-func (n *Node) nowLocked() time.Time {
-	r := read(n.o.Clock)
-	if by := n.skew.undone(r); by.Abs() > maxLeap {
+// nowLocked is now for callers that hold mu.
+func (sh *shared) nowLocked() time.Time {
+	r := read(sh.o.Clock)
+	if by := sh.skew.undone(r); by.Abs() > maxLeap {
 		return r.wall.Add(by)
 	}
 	return r.wall
@@ -86,8 +86,8 @@ func (n *Node) watchClock() {
 
 // retrySoon ends the pauses after failures, because the clock that was just set may have caused them.
 func (n *Node) retrySoon() {
-	n.renewAt, n.renewTries = time.Time{}, 0
-	for _, a := range n.attempts {
+	n.identity.renewAt, n.identity.renewTries = time.Time{}, 0
+	for _, a := range n.mover.attempts {
 		a.Again = time.Time{}
 	}
 }

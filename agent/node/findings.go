@@ -18,7 +18,7 @@ func (n *Node) hostFindings() (out []*agentv1.Finding) {
 	if n.inst.Product != "" {
 		return nil
 	}
-	out = slices.Concat(n.passwords, n.deletions, n.migration.runner.Findings(), hostcheck.StateFindings(n.folder.Dir(), n.folder.InstallDir()))
+	out = slices.Concat(n.passwords, n.deletions, n.config.runner.Findings(), hostcheck.StateFindings(n.folder.Dir(), n.folder.InstallDir()))
 	for i, s := range n.inst.Stores {
 		out = append(out, addressFindings(n.inst, s, n.uncertifiedAddresses(s))...)
 		out = append(out, n.clientNameFindings(s)...)
@@ -32,9 +32,9 @@ func (n *Node) hostFindings() (out []*agentv1.Finding) {
 }
 
 // deletionFindings reports the stores that another program keeps deleting.
-func (n *Node) deletionFindings() (out []*agentv1.Finding) {
-	for _, s := range n.inst.Stores {
-		last := n.installer.RepeatedDeletion(n.site(s))
+func (in *instance) deletionFindings() (out []*agentv1.Finding) {
+	for _, s := range in.inst.Stores {
+		last := in.installer.RepeatedDeletion(in.site(s))
 		if last.IsZero() {
 			continue
 		}
@@ -60,8 +60,8 @@ func PasswordFindings(installer *install.Installer, i *cassandra.Instance) (out 
 }
 
 // passwordFinding returns the store's password finding from the last full look, or nil.
-func (n *Node) passwordFinding(store string) *agentv1.Finding {
-	for _, f := range n.passwords {
+func (in *instance) passwordFinding(store string) *agentv1.Finding {
+	for _, f := range in.passwords {
 		if f.Store == store {
 			return f
 		}

@@ -17,7 +17,7 @@ func (n *Node) followFolder(ctx context.Context) {
 		return
 	}
 
-	if n.migration.runner.FetchNotes(ctx) {
+	if n.config.runner.FetchNotes(ctx) {
 		n.inspect(ctx, true)
 	}
 	if n.inst == nil {
@@ -43,22 +43,22 @@ func (n *Node) followFolder(ctx context.Context) {
 }
 
 // whyRestartLeavesRing says why the hook must not repeat the command line of a node that has joined since its start, or returns "".
-// The caller must not hold n.mu.
-func (n *Node) whyRestartLeavesRing() string {
+// The caller must not hold mu.
+func (ck *configKeeper) whyRestartLeavesRing() string {
 	switch {
-	case n.inst == nil:
+	case ck.inst == nil:
 		return ""
-	case n.inst.Launch.OutsideRing == "":
+	case ck.inst.Launch.OutsideRing == "":
 		return ""
-	case restart.HookProgram(n.migration.runner.Site.Hook) == "": // the operator's own restart has its own command line
+	case restart.HookProgram(ck.runner.Site.Hook) == "": // the operator's own restart has its own command line
 		return ""
 	}
 
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.inst.HostID(n.ring.view) == "" {
+	ck.mu.Lock()
+	defer ck.mu.Unlock()
+	if ck.inst.HostID(ck.ring.view) == "" {
 		return ""
 	}
-	return "Cassandra has joined the ring since it started with " + n.inst.Launch.OutsideRing +
+	return "Cassandra has joined the ring since it started with " + ck.inst.Launch.OutsideRing +
 		", which a restart would repeat; restart it yourself without that option"
 }

@@ -17,28 +17,28 @@ const maxParallelHandshakes = 16
 // dialPeers dials each other member as Cassandra will: at its address, with the node's stores, versions and suites. One neighbour
 // is not enough, because two nodes may both suit a third and not each other. It records in c the first peer that failed, and why.
 // If none failed, it records any peer.
-func (n *Node) dialPeers(ctx context.Context, inst *cassandra.Instance, peers []cassandra.Peer, c *agentv1.LinkCheck) {
+func (hc *healthChecker) dialPeers(ctx context.Context, inst *cassandra.Instance, peers []cassandra.Peer, c *agentv1.LinkCheck) {
 	const kind = agentv1.PortKind_PORT_KIND_INTERNODE
 	if len(peers) == 0 {
 		return
 	}
 
 	c.HandshakePeer = peerName(inst, peers[0])
-	own, err := n.ownCertificate(inst, kind)
+	own, err := hc.ownCertificate(inst, kind)
 	if err != nil {
 		c.HandshakeError = clip.Bytes(err.Error(), 500)
 		return
 	}
 
 	q := probe.Request{Kind: kind, Local: local(inst), Certificate: own, Offer: inst.LinkOffer,
-		Roots: install.Trusted(storeFor(inst, kind)), Now: n.now}
+		Roots: install.Trusted(storeFor(inst, kind)), Now: hc.now}
 	for batch := range slices.Chunk(peers, maxParallelHandshakes) {
 		results := make([]probe.Result, len(batch))
 		var wg sync.WaitGroup
 		for i, peer := range batch {
 			q := q
 			q.Address, q.Port = peer.Dial.Addr().String(), peer.Dial.Port()
-			wg.Go(func() { results[i] = n.o.Probe(ctx, q) })
+			wg.Go(func() { results[i] = hc.o.Probe(ctx, q) })
 		}
 		wg.Wait()
 

@@ -3,12 +3,15 @@ package node
 import (
 	"cmp"
 	"context"
+	"path/filepath"
 	"sync"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/lease"
+	"github.com/cassandra-security-manager/csm/agent/linklog"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/survey"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -37,7 +40,7 @@ const (
 	healthFor = 45 * time.Second
 )
 
-// health is the result of the last health check. The health goroutine writes it and the main loop reads it.
+// health is the result of the last health check.
 type health struct {
 	facts   *agentv1.HealthFacts
 	clients *agentv1.ClientFacts
@@ -45,108 +48,129 @@ type health struct {
 	links   *agentv1.LinkCheck
 	// asked is the number of the controllers' latest request for a check.
 	asked uint64
-	soon  chan struct{}
-	// looked is when the last check ended.
-	looked time.Time
+	// reloaded is when the stores were last reloaded.
+	reloaded time.Time
+}
+
+// healthChecker does all that needs the agent's CQL login, or may wait long for Cassandra.
+type healthChecker struct {
+	*shared
+	login     login
+	ringLogin ringLogin
+	// lent is nil unless the controllers lease the login.
+	lent *lease.Keeper
+
+	// looked is when the last check ended, and examined when one last examined Cassandra.
+	looked, examined time.Time
 	// watched is when the check was last repeated for a migration, without a report.
 	watched time.Time
-	// leaf is the certificate served at the last check. reloaded is when the stores were last reloaded.
-	leaf     []byte
-	reloaded time.Time
-
-	// Only the health goroutine uses the rest.
+	// leaf is the certificate served at the last check.
+	leaf    []byte
 	history clientHistory
 	tools   survey.Tools
+	linkLog *linklog.Follower
+
+	checks      selfChecks
+	protections protectionProofs
+	listeners   listeners
+}
+
+func newHealthChecker(sh *shared) *healthChecker {
+	hc := &healthChecker{shared: sh, linkLog: linklog.New(filepath.Join(sh.folder.Dir(), "link-encryption.json"))}
+	hc.openSelfChecks()
+	return hc
 }
 
 // watchHealth runs health checks until ctx ends: periodically, soon after Cassandra starts or stops, and on request.
 // Between checks it renews the leased CQL login, and it checks at once when a login becomes available again.
-func (n *Node) watchHealth(ctx context.Context) {
-	defer n.lent.End()
-	every := cmp.Or(n.o.Instance.CQL.Every, healthEvery)
-	due := n.o.Clock.Now().Add(time.Duration(float64(healthFirst) * (0.5 + n.o.Jitter())))
-	n.checkNewNode(ctx)
+func (hc *healthChecker) watchHealth(ctx context.Context) {
+	hc.borrow()
+	defer hc.lent.End()
+
+	every := cmp.Or(hc.o.Instance.CQL.Every, healthEvery)
+	due := hc.o.Clock.Now().Add(time.Duration(float64(healthFirst) * (0.5 + hc.o.Jitter())))
+	hc.checkNewNode(ctx)
 	for {
-		n.checkSelf(ctx)
-		n.proveProtections(ctx)
+		hc.checkSelf(ctx)
+		hc.proveProtections(ctx)
 
 		wake := due
-		if next := n.lent.Next(); !next.IsZero() && next.Before(due) {
+		if next := hc.lent.Next(); !next.IsZero() && next.Before(due) {
 			wake = next
 		}
-		timer := n.o.Clock.NewTimer(wake.Sub(n.o.Clock.Now()))
+		timer := hc.o.Clock.NewTimer(wake.Sub(hc.o.Clock.Now()))
 		var proofsDue <-chan time.Time
-		if len(n.requiredProtections()) > 0 {
-			proofsDue = n.o.Clock.After(proofTick)
+		if len(hc.requiredProtections()) > 0 {
+			proofsDue = hc.o.Clock.After(proofTick)
 		}
 
 		select {
 		case <-ctx.Done():
 			timer.Stop()
 			return
-		case <-n.watchDue():
+		case <-hc.watchDue():
 			timer.Stop()
-			if !n.hasHealthChanged(ctx) {
+			if !hc.hasHealthChanged(ctx) {
 				continue
 			}
-		case <-n.selfCheckDue():
+		case <-hc.selfCheckDue():
 			timer.Stop()
 			continue
 		case <-proofsDue:
 			timer.Stop()
 			continue
-		case <-n.protections.asked:
+		case <-hc.proofsAsked:
 			timer.Stop()
 			continue
 		case <-timer.Chan():
-			if wake.Before(due) && !n.lent.Tend(ctx) {
+			if wake.Before(due) && !hc.lent.Tend(ctx) {
 				continue
 			}
-		case <-n.health.soon:
+		case <-hc.healthAsked:
 			timer.Stop()
-			if !n.restBeforeLook(ctx) {
+			if !hc.restBeforeLook(ctx) {
 				return
 			}
 		}
-		n.checkHealth(ctx)
-		due = n.o.Clock.Now().Add(time.Duration(float64(n.everyHealth(every)) * (0.9 + 0.2*n.o.Jitter())))
+		hc.checkHealth(ctx)
+		due = hc.o.Clock.Now().Add(time.Duration(float64(hc.everyHealth(every)) * (0.9 + 0.2*hc.o.Jitter())))
 	}
 }
 
 // checkNewNode makes the first checks of a node at once, because the operator's first plan waits for them. Later starts of the
 // agent delay them, since a whole fleet may restart together.
-func (n *Node) checkNewNode(ctx context.Context) {
-	n.mu.Lock()
-	up := n.up
-	n.mu.Unlock()
+func (hc *healthChecker) checkNewNode(ctx context.Context) {
+	hc.mu.Lock()
+	up := hc.up
+	hc.mu.Unlock()
 
-	isNew := len(n.checks.history.Worked) == 0
-	if n.o.Examine && up && isNew {
-		n.askSelfCheck()
-		n.checkSelf(ctx)
-		n.proveProtections(ctx)
-		n.checkHealth(ctx)
+	isNew := len(hc.checks.history.Worked) == 0
+	if hc.o.Examine && up && isNew {
+		hc.askSelfCheck()
+		hc.checkSelf(ctx)
+		hc.proveProtections(ctx)
+		hc.checkHealth(ctx)
 	}
 }
 
 // restBeforeLook waits until a check is due. A new request may shorten the wait. It returns false if ctx ends.
-func (n *Node) restBeforeLook(ctx context.Context) bool {
-	due := n.o.Clock.Now().Add(n.untilHealthCheck())
+func (hc *healthChecker) restBeforeLook(ctx context.Context) bool {
+	due := hc.o.Clock.Now().Add(hc.untilHealthCheck())
 	for {
-		timer := n.o.Clock.NewTimer(due.Sub(n.o.Clock.Now()))
+		timer := hc.o.Clock.NewTimer(due.Sub(hc.o.Clock.Now()))
 		select {
 		case <-ctx.Done():
 			timer.Stop()
 			return false
 		case <-timer.Chan():
 			return true
-		case <-n.protections.asked:
+		case <-hc.proofsAsked:
 			timer.Stop()
-			n.checkSelf(ctx)
-			n.proveProtections(ctx)
-		case <-n.health.soon:
+			hc.checkSelf(ctx)
+			hc.proveProtections(ctx)
+		case <-hc.healthAsked:
 			timer.Stop()
-			if sooner := n.o.Clock.Now().Add(n.untilHealthCheck()); sooner.Before(due) {
+			if sooner := hc.o.Clock.Now().Add(hc.untilHealthCheck()); sooner.Before(due) {
 				due = sooner
 			}
 		}
@@ -155,17 +179,17 @@ func (n *Node) restBeforeLook(ctx context.Context) bool {
 
 // untilHealthCheck returns the delay before the next check. It is short after a request from the controllers, and after a
 // reload, when a rotation waits for clients to reconnect.
-func (n *Node) untilHealthCheck() time.Duration {
-	asked := n.isAsked()
-	n.mu.Lock()
-	rested, reloaded := n.o.Clock.Since(n.health.looked), n.o.Clock.Since(n.health.reloaded)
-	migrating := n.target.GetMigration() != nil
-	n.mu.Unlock()
+func (hc *healthChecker) untilHealthCheck() time.Duration {
+	asked := hc.isAsked()
+	hc.mu.Lock()
+	rested, reloaded := hc.o.Clock.Since(hc.looked), hc.o.Clock.Since(hc.health.reloaded)
+	migrating := hc.target.GetMigration() != nil
+	hc.mu.Unlock()
 	switch {
 	case asked && migrating: // the next restart waits for this answer, and the migration paces its own requests
-		return n.spread()
+		return hc.spread()
 	case asked:
-		return max(healthPause-rested, 0) + n.spread()
+		return max(healthPause-rested, 0) + hc.spread()
 	case reloaded < ringSoon:
 		return healthPause
 	}
@@ -174,11 +198,11 @@ func (n *Node) untilHealthCheck() time.Duration {
 
 // spread returns a random delay for answering a request that went to the whole ring. If listing the ring just failed,
 // the host may be busy with other nodetool runs, so spread uses the widest range.
-func (n *Node) spread() time.Duration {
-	n.mu.Lock()
-	members, failed := len(n.ring.view.GetMembers()), n.ring.view.GetError() != ""
-	each := min(max(n.ring.took/4, healthLeast), healthEach)
-	n.mu.Unlock()
+func (hc *healthChecker) spread() time.Duration {
+	hc.mu.Lock()
+	members, failed := len(hc.ring.view.GetMembers()), hc.ring.view.GetError() != ""
+	each := min(max(hc.ring.took/4, healthLeast), healthEach)
+	hc.mu.Unlock()
 	most := min(time.Duration(members)*each, healthSpread)
 	if failed {
 		most = healthSpread
@@ -186,72 +210,65 @@ func (n *Node) spread() time.Duration {
 	return time.Duration(jitter() * float64(most))
 }
 
-func (n *Node) isAsked() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.health.asked > n.health.facts.GetLook()
+func (hc *healthChecker) isAsked() bool {
+	hc.mu.Lock()
+	defer hc.mu.Unlock()
+	return hc.health.asked > hc.health.facts.GetLook()
 }
 
-// askHealth records the controllers' request for a check. The caller holds n.mu.
-func (n *Node) askHealth(seq uint64) {
-	if seq > n.health.asked {
-		n.health.asked = seq
-		n.healthSoon()
-	}
-}
-
-func (n *Node) healthSoon() {
-	select {
-	case n.health.soon <- struct{}{}:
-	default:
+// askHealth records the controllers' request for a check. The caller holds mu.
+func (st *streamHandler) askHealth(seq uint64) {
+	if seq > st.health.asked {
+		st.health.asked = seq
+		st.healthAsked.send()
 	}
 }
 
 // checkHealth runs one health check. A requested check also lists the ring, so that the gossip state is equally fresh.
-func (n *Node) checkHealth(ctx context.Context) {
-	n.mu.Lock()
-	inst, up, seq, migration := n.ownCert, n.up, n.health.asked, n.target.GetMigration()
-	asked, earlierHints := seq > n.health.facts.GetLook(), n.health.facts.GetHints()
-	n.mu.Unlock()
+func (hc *healthChecker) checkHealth(ctx context.Context) {
+	hc.mu.Lock()
+	inst, up, seq, migration := hc.lastInst, hc.up, hc.health.asked, hc.target.GetMigration()
+	asked, earlierHints := seq > hc.health.facts.GetLook(), hc.health.facts.GetHints()
+	hc.mu.Unlock()
 	if inst == nil {
 		return
 	}
 	var listed sync.WaitGroup
 	if asked {
-		listed.Go(func() { n.listRing(ctx) })
+		listed.Go(func() { hc.listRing(ctx) })
 		earlierHints = nil
 	}
-	h, c, finding := n.survey(ctx, inst, up)
+	h, c, finding := hc.survey(ctx, inst, up)
 	h.Hints = readHints(inst, earlierHints)
-	observed := n.examine(ctx, inst)
+	observed := hc.examine(ctx, inst)
 	listed.Wait()
-	c.History, c.Tools = n.readClientHistory(ctx, inst, up), n.health.tools.Facts()
-	linkCheck := n.checkLinks(ctx, inst, migration, seq)
+	c.History, c.Tools = hc.readClientHistory(ctx, inst, up), hc.tools.Facts()
+	linkCheck := hc.checkLinks(ctx, inst, migration, seq)
 	for _, name := range migration.GetAttempts() {
 		done := func() {}
 		if name == nodeconfig.TryDefaultPassword {
-			done = n.protections.own.Begin(nodeconfig.NoDefaultPassword, inst.CQLPort().Address, n.o.Clock.Now)
+			done = hc.ownAttempts.Begin(nodeconfig.NoDefaultPassword, inst.CQLPort().Address, hc.o.Clock.Now)
 		}
-		linkCheck.Attempts = append(linkCheck.Attempts, n.observable(inst).Attempt(ctx, observed, name))
+		linkCheck.Attempts = append(linkCheck.Attempts, hc.observable(inst).Attempt(ctx, observed, name))
 		done()
 	}
 	if ctx.Err() != nil {
 		return
 	}
-	now := timestamppb.New(n.o.Clock.Now())
+	now := timestamppb.New(hc.o.Clock.Now())
 	h.Time, h.Look, c.Time = now, seq, now
-	n.mu.Lock()
-	if w := inst.Working(n.ring.view); w != nil {
+	hc.mu.Lock()
+	if w := inst.Working(hc.ring.view); w != nil {
 		h.Works = append([]*agentv1.Work{w}, h.Works[:min(len(h.Works), 19)]...)
 	}
-	n.health.facts, n.health.clients, n.health.finding, n.health.looked = h, c, finding, n.o.Clock.Now()
-	n.health.links, n.observed = linkCheck, observed
-	n.mu.Unlock()
-	n.poke()
+	hc.health.facts, hc.health.clients, hc.health.finding, hc.looked = h, c, finding, hc.o.Clock.Now()
+	hc.health.links, hc.observed = linkCheck, observed
+	hc.mu.Unlock()
+	hc.poke()
 }
 
 // survey reads health and clients over CQL, and falls back to nodetool for running operations.
-func (n *Node) survey(ctx context.Context, inst *cassandra.Instance,
+func (hc *healthChecker) survey(ctx context.Context, inst *cassandra.Instance,
 	up bool) (*agentv1.HealthFacts, *agentv1.ClientFacts, *agentv1.Finding) {
 	h, c := &agentv1.HealthFacts{}, &agentv1.ClientFacts{}
 	if !up || !inst.NativeTransport {
@@ -260,10 +277,10 @@ func (n *Node) survey(ctx context.Context, inst *cassandra.Instance,
 		return h, c, nil
 	}
 	var err error
-	if n.o.Survey != nil {
-		err = n.o.Survey(ctx, h, c)
+	if hc.o.Survey != nil {
+		err = hc.o.Survey(ctx, h, c)
 	} else {
-		err = n.surveyCQL(ctx, inst, h, c)
+		err = hc.surveyCQL(ctx, inst, h, c)
 	}
 	if err != nil {
 		e := fault.From(err)
@@ -274,25 +291,25 @@ func (n *Node) survey(ctx context.Context, inst *cassandra.Instance,
 		if c.Reason == "" && len(c.Seen) == 0 && c.Encrypted+c.Plaintext == 0 {
 			c.Reason, c.Unseen = clip.Bytes(e.Reason, 64), why
 		}
-		n.log.Debug("failed to read Cassandra over CQL", "error", err)
+		hc.log.Debug("failed to read Cassandra over CQL", "error", err)
 	}
 	if h.WorksUnseen != "" || h.Source == "" || inst.HidesStreams() {
-		n.askNetstats(ctx, h)
+		hc.askNetstats(ctx, h)
 	}
 	return h, c, loginFinding(err)
 }
 
 // surveyCQL fills in everything that it can read, and returns the first error.
-func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agentv1.HealthFacts, c *agentv1.ClientFacts) error {
+func (hc *healthChecker) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agentv1.HealthFacts, c *agentv1.ClientFacts) error {
 	ctx, cancel := context.WithTimeout(ctx, healthFor)
 	defer cancel()
-	conn, err := n.openCQL(ctx, inst)
+	conn, err := hc.openCQL(ctx, inst)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	var first error
-	if seen, err := n.health.history.Clients(ctx, conn, n.freshClients(inst, conn.Leaf, c), n.o.Clock.Now); err == nil {
+	if seen, err := hc.history.Clients(ctx, conn, hc.freshClients(inst, conn.Leaf, c), hc.o.Clock.Now); err == nil {
 		c.Encrypted, c.Plaintext, c.PlaintextClients, c.Seen, c.Truncated = seen.Encrypted, seen.Plaintext, seen.PlaintextClients, seen.Seen, seen.Truncated
 	} else {
 		e := fault.From(err)
@@ -304,7 +321,7 @@ func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agent
 	} else {
 		h.WorksUnseen = clip.Bytes(fault.From(err).Error(), 1000)
 	}
-	ring, err := survey.Ring(ctx, conn, n.o.Instance.CQL.Table)
+	ring, err := survey.Ring(ctx, conn, hc.o.Instance.CQL.Table)
 	if err != nil {
 		e := fault.From(err)
 		h.Reason, h.Unprobed = clip.Bytes(e.Reason, 64), clip.Bytes(e.Error(), 1000)
@@ -312,7 +329,7 @@ func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agent
 	}
 	h.Probes, h.SingleReplica, h.Reason, h.Unprobed = ring.Probes, ring.SingleReplica, ring.Reason, ring.Unprobed
 	h.Keyspaces = ring.Keyspaces
-	n.health.tools.Find(ctx, conn, c.Seen)
+	hc.tools.Find(ctx, conn, c.Seen)
 	if running := (nodeconfig.Settings{Authenticator: inst.RunningAuthenticator()}); !running.HasLogins() && inst.IsSeed() {
 		c.Logins = survey.Logins(ctx, conn)
 	}
@@ -323,8 +340,8 @@ func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agent
 }
 
 // askNetstats asks nodetool for running operations. It is the fallback where virtual tables do not show them.
-func (n *Node) askNetstats(ctx context.Context, h *agentv1.HealthFacts) {
-	s, ok := n.o.Reloader.(reload.Streamer)
+func (hc *healthChecker) askNetstats(ctx context.Context, h *agentv1.HealthFacts) {
+	s, ok := hc.o.Reloader.(reload.Streamer)
 	if !ok {
 		h.WorksUnseen = cmp.Or(h.WorksUnseen, "nodetool cannot be run")
 		return

@@ -14,7 +14,7 @@ import (
 // A rollout wave waits for the answer, so only a check that has just run may delay it.
 func TestAQuestionOfTheControllersIsAnsweredAtOnce(t *testing.T) {
 	clock := clockwork.NewFakeClockAt(at)
-	n := &Node{o: Options{Clock: clock}}
+	n := &healthChecker{shared: sharing(Options{Clock: clock})}
 	if got := n.untilHealthCheck(); got != ringSoon {
 		t.Errorf("Cassandra came or went, and no probe follows: %s", got)
 	}
@@ -22,7 +22,7 @@ func TestAQuestionOfTheControllersIsAnsweredAtOnce(t *testing.T) {
 	if got := n.untilHealthCheck(); got != 0 {
 		t.Errorf("the first question waits %s", got)
 	}
-	n.health.looked = clock.Now()
+	n.looked = clock.Now()
 	clock.Advance(healthPause / 2)
 	if got := n.untilHealthCheck(); got != healthPause/2 {
 		t.Errorf("half a pause after a look the next one waits %s", got)

@@ -13,29 +13,29 @@ import (
 const watchEvery = 30 * time.Second
 
 // watchDue returns nil unless a migration relies on this agent to report changes.
-func (n *Node) watchDue() <-chan time.Time {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if !n.target.GetMigration().GetWatch() {
+func (hc *healthChecker) watchDue() <-chan time.Time {
+	hc.mu.Lock()
+	defer hc.mu.Unlock()
+	if !hc.target.GetMigration().GetWatch() {
 		return nil
 	}
 
-	rested := min(n.o.Clock.Since(n.health.looked), n.o.Clock.Since(n.health.watched))
-	return n.o.Clock.After(watchEvery - rested)
+	rested := min(hc.o.Clock.Since(hc.looked), hc.o.Clock.Since(hc.watched))
+	return hc.o.Clock.After(watchEvery - rested)
 }
 
 // hasHealthChanged repeats the check, and compares what a restart depends on with the last report.
-func (n *Node) hasHealthChanged(ctx context.Context) bool {
-	n.mu.Lock()
-	inst, up, reported := n.ownCert, n.up, restartConcerns(n.health.facts, n.health.clients)
-	earlierHints := n.health.facts.GetHints()
-	n.health.watched = n.o.Clock.Now()
-	n.mu.Unlock()
+func (hc *healthChecker) hasHealthChanged(ctx context.Context) bool {
+	hc.mu.Lock()
+	inst, up, reported := hc.lastInst, hc.up, restartConcerns(hc.health.facts, hc.health.clients)
+	earlierHints := hc.health.facts.GetHints()
+	hc.watched = hc.o.Clock.Now()
+	hc.mu.Unlock()
 	if inst == nil {
 		return false
 	}
 
-	h, c, _ := n.survey(ctx, inst, up)
+	h, c, _ := hc.survey(ctx, inst, up)
 	h.Hints = readHints(inst, earlierHints)
 	return !slices.Equal(restartConcerns(h, c), reported)
 }

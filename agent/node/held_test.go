@@ -119,7 +119,7 @@ func exists(path string) bool {
 var stops = map[string]func(*host){
 	"held":      func(h *host) { h.write(h.o.Config.HoldFile, "work") },
 	"observing": func(h *host) { h.o.Mode = func() agentv1.Mode { return agentv1.Mode_MODE_OBSERVE } },
-	"suspended": func(h *host) { h.Control(&agentv1.Control{Suspended: true}) },
+	"suspended": func(h *host) { newStreamHandler(h.shared, nil).Control(&agentv1.Control{Suspended: true}) },
 	"frozen":    func(h *host) { h.frozenBy = &agentv1.Frozen{Active: true} },
 	"released":  func(h *host) { h.released = "released" },
 	"copied":    func(h *host) { h.restartAgent(func(o *Options) { o.Machine = func() [32]byte { return [32]byte{2} } }) },
@@ -183,7 +183,7 @@ func TestAStoppedAgentLeavesAnInterruptedInstallAtItsStart(t *testing.T) {
 		h.restartAgent(func(o *Options) { o.Install.Before = nil })
 		stop()
 
-		err := h.settleAll(h.t.Context())
+		err := h.mover.settleAll(h.t.Context())
 		return err != nil || h.facts(h.store()).State != agentv1.InstallState_INSTALL_STATE_MOVING
 	})
 }
@@ -193,7 +193,7 @@ func TestAStoppedAgentClosesNoConnection(t *testing.T) {
 		h.listen()
 		h.online.Connected = true
 		stop()
-		return h.linksClosed().Code == ""
+		return h.links.linksClosed().Code == ""
 	})
 }
 
@@ -202,21 +202,21 @@ func TestAStoppedAgentInstallsNothing(t *testing.T) {
 		h.online.Connected = true
 		h.target = &agentv1.Target{Stores: []*agentv1.StoreTarget{{Store: h.store().Name, Generation: 1}}}
 		stop()
-		return decide.Next(h.view(h.store())).Do == decide.Install
+		return decide.Next(h.mover.view(h.store())).Do == decide.Install
 	})
 }
 
 func TestAStoppedAgentStartsNoQueryLog(t *testing.T) {
 	checkStops(t, []string{"held", "frozen"}, func(h *host, stop func()) bool {
-		onAFreeHost := h.queryLogRefusal(h.stores) // the disk may be full
+		onAFreeHost := (&auditWatcher{h.shared}).queryLogRefusal(h.stores) // the disk may be full
 		stop()
-		return h.queryLogRefusal(h.stores) == onAFreeHost
+		return (&auditWatcher{h.shared}).queryLogRefusal(h.stores) == onAFreeHost
 	})
 }
 
 func TestAHeldAgentKeepsTheLoginsOfJMX(t *testing.T) {
 	checkStops(t, []string{"held"}, func(h *host, stop func()) bool {
-		logins := &jmxLogins{Node: h.Node, file: h.o.Instance.JMXLoginFile()}
+		logins := newJMXKeeper(h.shared)
 		h.write(logins.file, "csm OWN\n")
 		stop()
 
@@ -227,10 +227,10 @@ func TestAHeldAgentKeepsTheLoginsOfJMX(t *testing.T) {
 
 func TestTheLoginsOfJMXStayWhileCassandraYAMLIsUnknown(t *testing.T) {
 	h := newHost(t)
-	logins := &jmxLogins{Node: h.Node, file: h.o.Instance.JMXLoginFile()}
+	logins := newJMXKeeper(h.shared)
 	h.write(logins.file, "csm OWN\n")
 
-	h.ownCert = nil
+	h.lastInst = nil
 	if logins.keep(t.Context()); !exists(logins.file) {
 		t.Error("got no file, want it kept")
 	}
@@ -242,7 +242,7 @@ func TestAnObservingAgentAsksNoPrivilegedHelper(t *testing.T) {
 		h.o.Cutter = links.Dial(filepath.Join(h.stores, "no-socket"))
 		stop()
 
-		h.checkDrain(h.t.Context(), 1)
+		h.links.checkDrain(h.t.Context(), 1)
 		return h.links.drain != nil
 	})
 }
@@ -260,7 +260,7 @@ func TestAnObservingAgentDialsNoPeer(t *testing.T) {
 }
 
 func (h *host) becomePod() {
-	h.o.Config.Join.Method, h.migration.runner.Site.ManageYAML = join.Kubernetes, false
+	h.o.Config.Join.Method, h.config.runner.Site.ManageYAML = join.Kubernetes, false
 }
 
 func TestAnObservingPodCreatesNoStoreFolder(t *testing.T) {
@@ -303,7 +303,7 @@ func (h *host) leaveUnusedStore() string {
 func TestAStoppedAgentKeepsTheStoresOfEarlierPasses(t *testing.T) {
 	checkStops(t, []string{"held"}, func(h *host, stop func()) bool {
 		h.listen()
-		keystore, step := h.leaveUnusedStore(), &h.migration.runner.Step
+		keystore, step := h.leaveUnusedStore(), &h.config.runner.Step
 		step.ID, step.Phase, step.Want = 1, agentv1.StepPhase_STEP_PHASE_DONE, h.inst.Settings()
 		stop()
 
@@ -320,30 +320,30 @@ func TestAStoppedPodKeepsTheStoresOfEarlierPasses(t *testing.T) {
 		h.inst.Loaded = h.inst.Settings()
 		stop()
 
-		h.tidyPod()
+		h.config.tidyPod()
 		return !exists(keystore)
 	})
 }
 
 func TestAPodThatMayEditTakesTheStepsOfAMigration(t *testing.T) {
 	h := newHost(t)
-	if h.o.Config.Join.Method = join.Kubernetes; h.followsManifest() {
+	if h.o.Config.Join.Method = join.Kubernetes; h.config.followsManifest() {
 		t.Error("got a pod that follows its manifest, want one that takes steps")
 	}
 }
 
 func TestAnAgentThatMayNotEditLeavesTheScriptToTheOperator(t *testing.T) {
 	h := newHost(t)
-	h.migration.runner.Site.ManageYAML = false
+	h.config.runner.Site.ManageYAML = false
 	h.inst.Launch.NoScript, h.inst.Launch.NoJMXLogin = "", ""
-	if noJMX, _ := h.whyNoScriptLines(true); noJMX == "" {
+	if noJMX, _ := h.config.whyNoScriptLines(true); noJMX == "" {
 		t.Error("closing JMX: got no obstacle, want one")
 	}
 
-	h.migration.runner.Site.ManageYAML = true
-	h.migration.runner.CheckWrite(t.Context(), h.now())
-	h.migration.runner.Site.ManageYAML = false
-	if got := h.whyNoJMXLogin(); got != "" {
+	h.config.runner.Site.ManageYAML = true
+	h.config.runner.CheckWrite(t.Context(), h.now())
+	h.config.runner.Site.ManageYAML = false
+	if got := h.config.whyNoJMXLogin(); got != "" {
 		t.Errorf("a login for JMX: got the obstacle %q, want a wait for the operator's edit", got)
 	}
 }
@@ -356,7 +356,7 @@ func TestOnlyAHookThatRepeatsTheCommandLineLeavesTheRing(t *testing.T) {
 		t.Fatal("got a node outside the ring, want a member")
 	}
 
-	if got := h.whyRestartLeavesRing(); got != "" {
+	if got := h.config.whyRestartLeavesRing(); got != "" {
 		t.Errorf("got the obstacle %q, want none", got)
 	}
 }
@@ -401,7 +401,7 @@ func TestAnAgentReportsAtOnceWhyItCannotWriteCassandraYAML(t *testing.T) {
 		"the helper cannot write": func(h *host) { h.unwritable = errors.New("read-only") },
 		"a repair is held": func(h *host) {
 			stops["held"](h)
-			h.guard.Required = nodeconfig.Settings{Authenticator: nodeconfig.Passwords}.Protections()
+			h.config.guard.Required = nodeconfig.Settings{Authenticator: nodeconfig.Passwords}.Protections()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

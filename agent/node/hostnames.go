@@ -32,7 +32,7 @@ const (
 
 const nameNotCertified = "name-not-certified"
 
-// seedCache holds what the names of the seeds resolve to. Only the main loop uses it.
+// seedCache holds what the names of the seeds resolve to.
 type seedCache struct {
 	addresses map[string][]netip.Addr
 	resolved  time.Time
@@ -92,11 +92,11 @@ func dialsSeedService(inst *cassandra.Instance) bool {
 }
 
 // leafForSeedServices returns the certificate of the internode port, or nil if there is none or no Service of seeds leads to it.
-func (n *Node) leafForSeedServices(inst *cassandra.Instance) *x509.Certificate {
+func (in *instance) leafForSeedServices(inst *cassandra.Instance) *x509.Certificate {
 	if !dialsSeedService(inst) || len(inst.Stores) == 0 {
 		return nil
 	}
-	return n.leafOf(storeFor(inst, agentv1.PortKind_PORT_KIND_INTERNODE))
+	return in.leafOf(storeFor(inst, agentv1.PortKind_PORT_KIND_INTERNODE))
 }
 
 // hostNameFacts compares the Services of seeds with leaf, unless that is nil.
@@ -121,20 +121,20 @@ func hostNameFacts(names []cassandra.HostName, unknownProvider string, leaf *x50
 
 // tryHostNames compares each name that Cassandra dials with the certificate that it would meet: the one in the node's own
 // keystore, or the one that a seed serves. A seed that does not answer shows nothing.
-func (n *Node) tryHostNames(ctx context.Context, inst *cassandra.Instance) []selfcheck.Result {
+func (hc *healthChecker) tryHostNames(ctx context.Context, inst *cassandra.Instance) []selfcheck.Result {
 	const kind = agentv1.PortKind_PORT_KIND_INTERNODE
 
-	names := n.checks.reverse.addTo(inst)
+	names := hc.checked.reverse.addTo(inst)
 	isDialled := func(h cassandra.HostName) bool { return h.Dialled }
 	if !inst.Internode.EndpointVerification || !slices.ContainsFunc(names, isDialled) {
 		return nil
 	}
-	own, err := n.ownCertificate(inst, kind)
+	own, err := hc.ownCertificate(inst, kind)
 	if err != nil || own.Leaf == nil { // the store's facts report it
 		return nil
 	}
 
-	peers := n.peers(ctx, inst)
+	peers := hc.peers(ctx, inst)
 	leafAt := func(address netip.Addr) *x509.Certificate {
 		if address == inst.Broadcast || address == inst.Listen {
 			return own.Leaf
@@ -145,8 +145,8 @@ func (n *Node) tryHostNames(ctx context.Context, inst *cassandra.Instance) []sel
 		}
 
 		seed := peers[at].Dial
-		served := n.o.Probe(ctx, probe.Request{Kind: kind, Address: seed.Addr().String(), Port: seed.Port(), Local: local(inst),
-			Certificate: own, Offer: inst.LinkOffer, Now: n.now})
+		served := hc.o.Probe(ctx, probe.Request{Kind: kind, Address: seed.Addr().String(), Port: seed.Port(), Local: local(inst),
+			Certificate: own, Offer: inst.LinkOffer, Now: hc.now})
 		if len(served.Chain) == 0 {
 			return nil
 		}

@@ -26,56 +26,65 @@ type succession struct {
 	leaf    []byte
 }
 
-// askRenewal schedules a renewal of the identity at a random time, because a new root signs now. The caller holds n.mu.
-func (n *Node) askRenewal(withinMs int64) {
-	id := n.folder.Identity()
-	if withinMs <= 0 || id == nil || bytes.Equal(n.succession.leaf, fingerprint(id.Chain[0].Raw)) {
+// identityRenewer is the part of the main loop that keeps the agent's own identity and its roots current.
+type identityRenewer struct {
+	*shared
+	renewAt time.Time
+	// renewTries counts consecutive failed renewals. renewSaid is the kind of error last logged.
+	renewTries int
+	renewSaid  string
+}
+
+// askRenewal schedules a renewal of the identity at a random time, because a new root signs now. The caller holds mu.
+func (st *streamHandler) askRenewal(withinMs int64) {
+	id := st.folder.Identity()
+	if withinMs <= 0 || id == nil || bytes.Equal(st.succession.leaf, fingerprint(id.Chain[0].Raw)) {
 		return
 	}
 	pause := time.Duration(jitter() * float64(withinMs) * float64(time.Millisecond))
-	n.succession.leaf, n.succession.renewAt = fingerprint(id.Chain[0].Raw), n.o.Clock.Now().Add(pause)
-	n.o.Clock.AfterFunc(pause, n.poke)
+	st.succession.leaf, st.succession.renewAt = fingerprint(id.Chain[0].Raw), st.o.Clock.Now().Add(pause)
+	st.o.Clock.AfterFunc(pause, st.poke)
 }
 
 // renewalAsked reports whether an early renewal that the controllers requested is due.
-func (n *Node) renewalAsked(id *state.Identity) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return bytes.Equal(n.succession.leaf, fingerprint(id.Chain[0].Raw)) && !n.o.Clock.Now().Before(n.succession.renewAt)
+func (ir *identityRenewer) renewalAsked(id *state.Identity) bool {
+	ir.mu.Lock()
+	defer ir.mu.Unlock()
+	return bytes.Equal(ir.succession.leaf, fingerprint(id.Chain[0].Raw)) && !ir.o.Clock.Now().Before(ir.succession.renewAt)
 }
 
 // adoptRoots saves the roots that a controller sent over the authenticated stream. It rejects roots that do not verify
 // the agent's own identity, because the agent could not reconnect with them.
-func (n *Node) adoptRoots() {
-	n.mu.Lock()
-	offered := n.succession.roots
-	n.succession.roots = nil
-	n.mu.Unlock()
-	id := n.folder.Identity()
+func (ir *identityRenewer) adoptRoots() (isSaved bool) {
+	ir.mu.Lock()
+	offered := ir.succession.roots
+	ir.succession.roots = nil
+	ir.mu.Unlock()
+	id := ir.folder.Identity()
 	if offered == nil || id == nil {
-		return
+		return false
 	}
 	roots, err := certificate.ParseAll(offered)
 	if err == nil {
 		v := identity.Verifier{Roots: func() []*x509.Certificate { return roots }, TrustDomain: id.TrustDomain,
-			Kinds: []identity.Kind{identity.Agent}, Now: n.now,
+			Kinds: []identity.Kind{identity.Agent}, Now: ir.now,
 			IgnoreExpiry: func(*x509.Certificate) bool { return true }}
 		_, err = v.Verify(id.Chain)
 	}
 	if err == nil {
-		err = n.folder.SaveBundle(roots)
+		err = ir.folder.SaveBundle(roots)
 	}
 	if err != nil {
-		n.log.Error("rejected the system CA roots that a controller sent", "error", err)
-		return
+		ir.log.Error("rejected the system CA roots that a controller sent", "error", err)
+		return false
 	}
-	n.log.Info("the roots of the system CA changed", "roots", len(roots))
-	n.prepareHello()
+	ir.log.Info("the roots of the system CA changed", "roots", len(roots))
+	return true
 }
 
 // trusts are the roots that this agent's verifier uses now.
-func (n *Node) trusts() (out [][]byte) {
-	id := n.folder.Identity()
+func (sh *shared) trusts() (out [][]byte) {
+	id := sh.folder.Identity()
 	if id == nil {
 		return nil
 	}
@@ -88,61 +97,61 @@ func (n *Node) trusts() (out [][]byte) {
 
 // renewIdentity renews the agent's own identity when its randomised renewal time has come, or if a wrong clock dated it
 // in the future.
-func (n *Node) renewIdentity(ctx context.Context) {
-	id, now, own := n.folder.Identity(), n.now(), n.o.Clock.Now()
-	n.mu.Lock()
-	connected := n.online.Connected
-	n.mu.Unlock()
-	if id == nil || own.Before(n.renewAt) {
+func (ir *identityRenewer) renewIdentity(ctx context.Context) {
+	id, now, own := ir.folder.Identity(), ir.now(), ir.o.Clock.Now()
+	ir.mu.Lock()
+	connected := ir.online.Connected
+	ir.mu.Unlock()
+	if id == nil || own.Before(ir.renewAt) {
 		return
 	}
-	if postdated := now.Before(id.Chain[0].NotBefore); !postdated && now.Before(id.RenewAt) && !n.renewalAsked(id) {
+	if postdated := now.Before(id.Chain[0].NotBefore); !postdated && now.Before(id.RenewAt) && !ir.renewalAsked(id) {
 		return
 	}
 	expired := now.After(id.Chain[0].NotAfter)
 	if !connected && !expired {
 		return
 	}
-	n.renewAt = own.Add(identityBackoff.Jittered(n.renewTries, n.o.Jitter()))
-	n.renewTries++
-	var caller join.Caller = n.client
+	ir.renewAt = own.Add(identityBackoff.Jittered(ir.renewTries, ir.o.Jitter()))
+	ir.renewTries++
+	var caller join.Caller = ir.client
 	if expired { // an expired identity cannot open a stream, but can be renewed within the grace period
-		caller = connection.Apart{Controllers: n.o.Config.Controllers, TLS: connection.IdentityTLS(n.folder.Identity, n.now),
-			Dialer: n.o.Dialer}
+		caller = connection.Apart{Controllers: ir.o.Config.Controllers, TLS: connection.IdentityTLS(ir.folder.Identity, ir.now),
+			Dialer: ir.o.Dialer}
 	}
-	next, err := join.Renew(ctx, n.folder, caller, now, n.o.Jitter())
+	next, err := join.Renew(ctx, ir.folder, caller, now, ir.o.Jitter())
 	if err != nil {
-		n.notRenewed(id, expired, err)
+		ir.notRenewed(id, expired, err)
 		return
 	}
-	n.renewTries, n.renewSaid = 0, ""
-	n.log.Info("identity renewed", "expires", next.Chain[0].NotAfter, "next", next.RenewAt)
-	n.client.Reconnect()
+	ir.renewTries, ir.renewSaid = 0, ""
+	ir.log.Info("identity renewed", "expires", next.Chain[0].NotAfter, "next", next.RenewAt)
+	ir.client.Reconnect()
 }
 
 // notRenewed logs why the renewal failed. Repeats go to debug level, because they may recur every few minutes for
 // months.
-func (n *Node) notRenewed(id *state.Identity, expired bool, err error) {
+func (ir *identityRenewer) notRenewed(id *state.Identity, expired bool, err error) {
 	level, said := slog.LevelDebug, connection.Kind(err)
-	if said != n.renewSaid {
-		level, n.renewSaid = slog.LevelWarn, said
+	if said != ir.renewSaid {
+		level, ir.renewSaid = slog.LevelWarn, said
 		if expired {
 			level = slog.LevelError
 		}
 	}
 	if expired {
-		n.log.Log(context.Background(), level,
+		ir.log.Log(context.Background(), level,
 			"the agent's identity has expired and was not renewed; it is asked for again every few minutes", "expired",
 			id.Chain[0].NotAfter, "error", err, "do", nodestatus.ExpiredRemedy(id.Node))
 		return
 	}
-	n.log.Log(context.Background(), level, "the agent's identity was not renewed", "expires", id.Chain[0].NotAfter, "error", err)
+	ir.log.Log(context.Background(), level, "the agent's identity was not renewed", "expires", id.Chain[0].NotAfter, "error", err)
 }
 
 // expired reports whether the agent's identity has expired. If so, no stream opens until it is renewed.
-func (n *Node) expired() bool {
-	id := n.folder.Identity()
-	return id != nil && n.now().After(id.Chain[0].NotAfter)
+func (sh *shared) expired() bool {
+	id := sh.folder.Identity()
+	return id != nil && sh.now().After(id.Chain[0].NotAfter)
 }
 
 // identityBackoff is the pause after a failed renewal. The first retries are quick, because an operator may grant a

@@ -16,12 +16,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
-// inventory holds the scan schedule and the last reported result.
+// inventory is the part of the main loop that searches the host for certificates.
 type inventory struct {
-	every time.Duration
-	next  time.Time
-	seen  [sha256.Size]byte
-	told  bool
+	*instance
+	next time.Time
+	seen [sha256.Size]byte
+	told bool
 	// files is a hash of the state of the watched files at the last scan.
 	files [sha256.Size]byte
 	// cut describes what the last scan left out; nil if it was complete.
@@ -36,43 +36,43 @@ const (
 
 // scan searches for certificates periodically, after a store changed, and on request. It reports the result if it has
 // changed or was requested.
-func (n *Node) scan(ctx context.Context) {
-	now := n.o.Clock.Now()
-	n.mu.Lock()
-	connected, asked := n.online.Connected, n.wantScan
-	n.mu.Unlock()
-	files := n.filesHash()
-	if !connected || !asked && now.Before(n.inventory.next) && files == n.inventory.files {
+func (inv *inventory) scan(ctx context.Context) {
+	now := inv.o.Clock.Now()
+	inv.mu.Lock()
+	connected, asked := inv.online.Connected, inv.wantScan
+	inv.mu.Unlock()
+	files := inv.filesHash()
+	if !connected || !asked && now.Before(inv.next) && files == inv.files {
 		return
 	}
-	found, err := n.Scan(ctx)
+	found, err := inv.find(ctx)
 	if err != nil {
 		return
 	}
-	n.inventory.next, n.inventory.files = now.Add(n.inventory.every), files
+	inv.next, inv.files = now.Add(inv.o.Config.Scan.Every), files
 	sum := inventorySum(found)
-	if n.inventory.told && sum == n.inventory.seen && !asked {
+	if inv.told && sum == inv.seen && !asked {
 		return
 	}
-	err = n.call(ctx, callFor, func(ctx context.Context, c agentv1.AgentServiceClient) error {
+	err = inv.call(ctx, callFor, func(ctx context.Context, c agentv1.AgentServiceClient) error {
 		_, err := c.ReportInventory(ctx, &agentv1.ReportInventoryRequest{Found: found})
 		return err
 	})
 	if err != nil {
-		n.log.Warn("the inventory was not accepted", "error", err)
-		n.inventory.next = now.Add(time.Minute)
+		inv.log.Warn("the inventory was not accepted", "error", err)
+		inv.next = now.Add(time.Minute)
 		return
 	}
-	n.inventory.seen, n.inventory.told = sum, true
-	n.mu.Lock()
-	n.wantScan = false
-	n.mu.Unlock()
-	n.log.Info("inventory reported", "certificates", len(found))
+	inv.seen, inv.told = sum, true
+	inv.mu.Lock()
+	inv.wantScan = false
+	inv.mu.Unlock()
+	inv.log.Info("inventory reported", "certificates", len(found))
 }
 
-func (n *Node) filesHash() [sha256.Size]byte {
+func (inv *inventory) filesHash() [sha256.Size]byte {
 	h := sha256.New()
-	for _, f := range n.stores {
+	for _, f := range inv.stores {
 		h.Write(f.KeystoreSha256)
 		h.Write(f.TruststoreSha256)
 		h.Write([]byte{0})
@@ -89,24 +89,24 @@ func inventorySum(found []*agentv1.FoundCertificate) [sha256.Size]byte {
 	return [sha256.Size]byte(h.Sum(nil))
 }
 
-// Scan finds the certificates in the store folders, beside cassandra.yaml, and under the configured roots.
-func (n *Node) Scan(ctx context.Context) ([]*agentv1.FoundCertificate, error) {
-	r, err := scan.Files(ctx, ScanRoots(n.o.Config, n.o.Instance, n.inst), ScanOptions(n.o.Config, n.inst, n.o.Clock.Now()))
+// find returns the certificates in the store folders, beside cassandra.yaml, and under the configured roots.
+func (inv *inventory) find(ctx context.Context) ([]*agentv1.FoundCertificate, error) {
+	r, err := scan.Files(ctx, ScanRoots(inv.o.Config, inv.o.Instance, inv.inst), ScanOptions(inv.o.Config, inv.inst, inv.o.Clock.Now()))
 	if err != nil {
 		return nil, err
 	}
 	var out []*agentv1.FoundCertificate
 	told := worth(r.Found)
-	n.inventory.cut = cutFinding(r, len(told))
-	if f := n.inventory.cut; f != nil {
-		n.log.Warn(f.Message)
+	inv.cut = cutFinding(r, len(told))
+	if f := inv.cut; f != nil {
+		inv.log.Warn(f.Message)
 	}
 	for _, f := range told {
 		out = append(out, &agentv1.FoundCertificate{Der: f.DER, Path: clip.Bytes(f.Path, 1024), Entry: clip.Bytes(f.Entry, 256),
 			Format: f.Format, HasPrivateKey: f.HasPrivateKey, Mode: uint32(f.Mode), Owner: clip.Bytes(f.Owner, 128)})
 	}
 	for _, u := range r.Unread {
-		n.log.Debug("scan skipped a file", "path", u.Path, "reason", u.Reason)
+		inv.log.Debug("scan skipped a file", "path", u.Path, "reason", u.Reason)
 	}
 	return out, nil
 }

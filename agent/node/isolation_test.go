@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"testing"
 
 	"github.com/jonboulle/clockwork"
@@ -14,17 +13,17 @@ import (
 func TestPeersAreDownOnlyIfNoneAcceptsAConnection(t *testing.T) {
 	n, own, other := twoOnOneAddress(t)
 	n.ring.view.Members[1].Up = false
-	if n.arePeersDown(t.Context(), own) {
+	if keeperOf(n.shared).arePeersDown(t.Context(), own) {
 		t.Error("an open port that gossip shows as down: got true, want false")
 	}
 
 	other.Stop()
-	if !n.arePeersDown(t.Context(), own) {
+	if !keeperOf(n.shared).arePeersDown(t.Context(), own) {
 		t.Error("a closed port: got false, want true")
 	}
 
 	n.ring.view.Members = n.ring.view.Members[:1]
-	if n.arePeersDown(t.Context(), own) {
+	if keeperOf(n.shared).arePeersDown(t.Context(), own) {
 		t.Error("a ring of one: got true, want false")
 	}
 }
@@ -42,10 +41,11 @@ func (l *failingLister) Ring(context.Context) (string, error) {
 
 func TestARestartPausesAfterAFailedListing(t *testing.T) {
 	nodetool, clock := &failingLister{}, clockwork.NewFakeClock()
-	n := &Node{o: Options{Reloader: nodetool, Clock: clock}, log: slog.New(slog.DiscardHandler), up: true}
+	n := sharing(Options{Reloader: nodetool, Clock: clock})
+	n.up = true
 
 	for range 50 {
-		if n.isolated(t.Context()) == "" {
+		if keeperOf(n).isolated(t.Context()) == "" {
 			t.Fatal("got a node in its ring, want the failure of the listing")
 		}
 		clock.Advance(relistAfter / 25)
@@ -55,3 +55,5 @@ func TestARestartPausesAfterAFailedListing(t *testing.T) {
 		t.Errorf("calls of nodetool: got %d, want %d", got, want)
 	}
 }
+
+func keeperOf(sh *shared) *configKeeper { return &configKeeper{instance: &instance{shared: sh}} }

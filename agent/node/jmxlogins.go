@@ -24,50 +24,54 @@ var (
 	agentJMXLine = regexp.MustCompile(`(?m)^` + nodeconfig.JMXAgentUser + ` (\w+)$`)
 )
 
-// jmxLogins keeps the password file of JMX equal to the controllers' list. Java reads the file at each login.
-type jmxLogins struct {
-	*Node
+// jmxKeeper notes the clients of JMX, and keeps its password file equal to the controllers' list. Java reads the file at each login.
+type jmxKeeper struct {
+	*shared
 	file  string
 	asked time.Time
 	// problem is the last error that was logged.
 	problem string
 }
 
-func (l *jmxLogins) keep(ctx context.Context) {
-	l.mu.Lock()
-	inst := l.ownCert
-	l.mu.Unlock()
-	if _, isHeld := install.Held(l.o.Config.HoldFile); isHeld || inst == nil {
+func newJMXKeeper(sh *shared) *jmxKeeper {
+	return &jmxKeeper{shared: sh, file: sh.o.Instance.JMXLoginFile()}
+}
+
+func (jk *jmxKeeper) keep(ctx context.Context) {
+	jk.mu.Lock()
+	inst := jk.lastInst
+	jk.mu.Unlock()
+	if _, isHeld := install.Held(jk.o.Config.HoldFile); isHeld || inst == nil {
 		return
 	}
 
 	var err error
 	if launch := inst.Launch; launch.File.JMXLogin || launch.Running.JMXLogin {
-		err = l.update(ctx)
-	} else if _, missing := os.Lstat(l.file); missing == nil {
-		err = os.Remove(l.file)
+		err = jk.update(ctx)
+	} else if _, missing := os.Lstat(jk.file); missing == nil {
+		err = os.Remove(jk.file)
 	}
 
 	if err == nil {
-		l.problem = ""
-	} else if err.Error() != l.problem {
-		l.problem = err.Error()
-		l.log.Warn("failed to update the logins of JMX; will retry", "file", l.file, "error", err)
+		jk.problem = ""
+	} else if err.Error() != jk.problem {
+		jk.problem = err.Error()
+		jk.log.Warn("failed to update the logins of JMX; will retry", "file", jk.file, "error", err)
 	}
 }
 
-func (l *jmxLogins) update(ctx context.Context) error {
-	present, err := os.ReadFile(l.file)
+func (jk *jmxKeeper) update(ctx context.Context) error {
+	present, err := os.ReadFile(jk.file)
 	isMissing := errors.Is(err, fs.ErrNotExist)
 	if err != nil && !isMissing {
 		return err
 	}
-	if !isMissing && l.o.Clock.Since(l.asked) < nodeconfig.JMXLoginsEvery {
+	if !isMissing && jk.o.Clock.Since(jk.asked) < nodeconfig.JMXLoginsEvery {
 		return nil
 	}
 
-	l.asked = l.o.Clock.Now()
-	logins, unanswered := l.ask(ctx)
+	jk.asked = jk.o.Clock.Now()
+	logins, unanswered := jk.ask(ctx)
 	if unanswered != nil && !isMissing { // without any file, the agent could not reload certificates
 		return unanswered
 	}
@@ -76,20 +80,20 @@ func (l *jmxLogins) update(ctx context.Context) error {
 	if content == string(present) {
 		return nil
 	}
-	if err := atomicfile.Replace(l.file, []byte(content), 0o400); err != nil {
+	if err := atomicfile.Replace(jk.file, []byte(content), 0o400); err != nil {
 		return err
 	}
 
-	l.log.Info("updated the logins of JMX", "file", l.file, "tools", len(logins))
-	l.poke()
+	jk.log.Info("updated the logins of JMX", "file", jk.file, "tools", len(logins))
+	jk.poke()
 	return unanswered
 }
 
-func (l *jmxLogins) ask(ctx context.Context) (logins []*agentv1.JMXLogin, err error) {
+func (jk *jmxKeeper) ask(ctx context.Context) (logins []*agentv1.JMXLogin, err error) {
 	ctx, cancel := context.WithTimeout(ctx, ringLoginFor)
 	defer cancel()
 
-	err = l.client.Call(ctx, func(ctx context.Context, c agentv1.AgentServiceClient) error {
+	err = jk.client.Call(ctx, func(ctx context.Context, c agentv1.AgentServiceClient) error {
 		r, err := c.GetRingLogin(ctx, &agentv1.GetRingLoginRequest{ForJmx: true})
 		logins = r.GetJmxLogins()
 		return err
@@ -118,32 +122,32 @@ func jmxPasswords(present string, logins []*agentv1.JMXLogin) string {
 }
 
 // whyNoJMXLoginFile says why Cassandra must not start with the line of the stage jmx-login yet, or returns "".
-func (n *Node) whyNoJMXLoginFile() string {
-	if n.inst == nil || !n.inst.Launch.File.JMXLogin {
+func (ck *configKeeper) whyNoJMXLoginFile() string {
+	if ck.inst == nil || !ck.inst.Launch.File.JMXLogin {
 		return ""
 	}
-	if _, err := os.Stat(n.o.Instance.JMXLoginFile()); err != nil {
-		return "the agent has not written " + n.o.Instance.JMXLoginFile()
+	if _, err := os.Stat(ck.o.Instance.JMXLoginFile()); err != nil {
+		return "the agent has not written " + ck.o.Instance.JMXLoginFile()
 	}
-	return n.whyMedusaLacksJMXLogin()
+	return ck.whyMedusaLacksJMXLogin()
 }
 
 // whyNoJMXLogin returns the obstacle of the stage jmx-login. An agent that may not edit waits for the operator's edit.
-func (n *Node) whyNoJMXLogin() string {
-	file, runner := n.o.Instance.JMXLoginFile(), n.migration.runner
+func (ck *configKeeper) whyNoJMXLogin() string {
+	file, runner := ck.o.Instance.JMXLoginFile(), ck.runner
 	_, noFolder := os.Stat(filepath.Dir(file))
 
 	switch {
-	case n.followsManifest():
+	case ck.followsManifest():
 		return "its manifest sets up JMX"
-	case n.o.Instance.Command().LoginFile == "":
+	case ck.o.Instance.Command().LoginFile == "":
 		return "remove jmx.user and reload.command from agent.yaml, so that the agent can use the new login"
 	case !nodeconfig.FitsScript(file):
 		return "cassandra-env.sh cannot name " + file + ", so put a plain path first in store_roots of agent.yaml"
 	case noFolder != nil:
 		return "create the folder " + filepath.Dir(file) + " for the agent's user"
 	case !runner.Site.ManageYAML:
-		return cmp.Or(n.inst.Launch.NoScript, n.inst.Launch.NoJMXLogin)
+		return cmp.Or(ck.inst.Launch.NoScript, ck.inst.Launch.NoJMXLogin)
 	}
-	return cmp.Or(n.inst.Launch.NoScript, n.inst.Launch.NoJMXLogin, runner.WhyNoEnvEdit())
+	return cmp.Or(ck.inst.Launch.NoScript, ck.inst.Launch.NoJMXLogin, runner.WhyNoEnvEdit())
 }

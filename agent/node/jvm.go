@@ -17,32 +17,32 @@ type jvmView struct {
 }
 
 // askJVM asks Cassandra about its process once for each start, unless the process table shows it.
-func (n *Node) askJVM(ctx context.Context) {
-	reader, ok := n.o.Reloader.(reload.JVMReader)
-	n.mu.Lock()
-	inst := n.ownCert
-	n.mu.Unlock()
-	if !ok || inst == nil || inst.Process.PID != 0 || inst.Product != "" || n.currentJVM() != nil {
+func (sh *shared) askJVM(ctx context.Context) {
+	reader, ok := sh.o.Reloader.(reload.JVMReader)
+	sh.mu.Lock()
+	inst := sh.lastInst
+	sh.mu.Unlock()
+	if !ok || inst == nil || inst.Process.PID != 0 || inst.Product != "" || sh.currentJVM() != nil {
 		return
 	}
 	sockets := observe.Sockets(inst)
 	jvm, err := reader.JVM(ctx)
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if err != nil && !n.jvm.failed {
-		n.log.Warn("Cassandra's release is unknown: its process is not visible, and JMX did not answer", "error", err)
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	if err != nil && !sh.jvm.failed {
+		sh.log.Warn("Cassandra's release is unknown: its process is not visible, and JMX did not answer", "error", err)
 	}
-	n.jvm = jvmView{jvm: jvm, sockets: sockets, failed: err != nil}
-	n.poke()
+	sh.jvm = jvmView{jvm: jvm, sockets: sockets, failed: err != nil}
+	sh.poke()
 }
 
 // currentJVM returns the last description, or nil if Cassandra has stopped or restarted since.
-func (n *Node) currentJVM() *cassandra.JVM {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.jvm.jvm != nil && (n.ownCert == nil || !n.up || observe.Sockets(n.ownCert) != n.jvm.sockets) {
-		n.jvm = jvmView{}
-		n.ringMoved()
+func (sh *shared) currentJVM() *cassandra.JVM {
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	if sh.jvm.jvm != nil && (sh.lastInst == nil || !sh.up || observe.Sockets(sh.lastInst) != sh.jvm.sockets) {
+		sh.jvm = jvmView{}
+		sh.ringAsked.send()
 	}
-	return n.jvm.jvm
+	return sh.jvm.jvm
 }

@@ -18,16 +18,16 @@ const maxKeptFiles = 100
 const systemdFolder = "/etc/systemd/system"
 
 // keptFiles lists what CSM leaves on the host of a released cluster. It returns nil for a managed one.
-func (n *Node) keptFiles() []*agentv1.KeptFile {
-	n.mu.Lock()
-	isReleased := n.released != ""
-	n.mu.Unlock()
+func (ck *configKeeper) keptFiles() []*agentv1.KeptFile {
+	ck.mu.Lock()
+	isReleased := ck.released != ""
+	ck.mu.Unlock()
 	if !isReleased {
 		return nil
 	}
 
-	in, stores := n.o.Instance, []string(nil)
-	for _, s := range n.stores {
+	in, stores := ck.o.Instance, []string(nil)
+	for _, s := range ck.stores {
 		stores = append(stores, s.KeystorePath, s.TruststorePath)
 	}
 	folders := append(in.StoreFolders(), filepath.Dir(in.Config), filepath.Dir(in.MedusaFile()))
@@ -36,19 +36,19 @@ func (n *Node) keptFiles() []*agentv1.KeptFile {
 	}
 	dropIns, _ := filepath.Glob(systemdFolder + "/*.d/csm-agent.conf") // the pattern is valid
 
-	site := in.RestartSite(n.o.Watched)
+	site := in.RestartSite(ck.o.Watched)
 
 	var files fileList
 	files.add("store", stores...)
 	files.add("jmx-logins", in.JMXLoginFile())
 	files.add("medusa", string(medusa.FolderIn(in.StoreFolders()[0])))
 	files.add("note", site.Notes)
-	files.add("agent", append(dropIns, systemdFolder+"/csm-agent.service.d", n.o.Watched, n.o.Config.Folder(in))...)
+	files.add("agent", append(dropIns, systemdFolder+"/csm-agent.service.d", ck.o.Watched, ck.o.Config.Folder(in))...)
 	if restart.HookProgram(site.Hook) != "" { // any other hook is the operator's own
 		files.add("agent", site.Hook)
 	}
-	if !n.inPod() {
-		files.add("agent", n.o.Config.JoinFor(in).File)
+	if !ck.inPod() {
+		files.add("agent", ck.o.Config.JoinFor(in).File)
 	}
 	return files.withNotes(folders)
 }

@@ -25,10 +25,10 @@ const LinksFile = "links.json"
 // maxReportedPeers keeps a report from growing with the ring.
 const maxReportedPeers = 32
 
-// linkWork is the main loop's state for connections that still use old certificates.
-type linkWork struct {
+// linkCloser is the part of the main loop that records and closes connections that still use old certificates.
+type linkCloser struct {
+	*instance
 	book       *links.Book
-	table      links.Table
 	uncuttable error
 	action     links.Action
 	busy       links.Reason
@@ -37,129 +37,123 @@ type linkWork struct {
 	drain   *drainCheck
 	settled time.Time
 	called  links.RollCall
-	// clients are the connections of applications.
-	clients *links.Book
 	// sources are the local addresses of outgoing links, as last seen.
 	sources []netip.Addr
 	// lacksPorts is true if the last listing does not tell the members on one address apart.
 	lacksPorts bool
 }
 
-func (n *Node) openLinks() {
-	t := n.o.Links
-	if t == nil {
-		t = links.Kernel()
-	}
-	n.links = linkWork{table: t, book: links.Open(filepath.Join(n.folder.Dir(), LinksFile), t, n.o.Clock), uncuttable: t.Cuttable(),
-		clients: links.Open(filepath.Join(n.folder.Dir(), ClientsFile), t, n.o.Clock)}
+func newLinkCloser(in *instance) *linkCloser {
+	return &linkCloser{instance: in, uncuttable: in.linkTable.Cuttable(),
+		book: links.Open(filepath.Join(in.folder.Dir(), LinksFile), in.linkTable, in.o.Clock)}
 }
 
 // noting is a Reloader that records the connections that keep their old certificates across a reload.
 type noting struct {
 	reload.Reloader
-	n *Node
+	links *linkCloser
 }
 
 // Reload records connections before the reload, in case the agent is killed. It records them again afterwards, because
 // a connection opened during the reload may use either certificate.
 func (r noting) Reload(ctx context.Context) (reload.Output, error) {
-	r.n.noteLinks()
-	defer r.n.noteLinks()
+	r.links.noteLinks()
+	defer r.links.noteLinks()
 	return r.Reloader.Reload(ctx)
 }
 
-func (n *Node) noteLinks() {
-	n.noteClients()
-	p, ok := n.internode()
+func (lc *linkCloser) noteLinks() {
+	lc.noteClients()
+	p, ok := lc.internode()
 	if !ok {
 		return
 	}
-	if err := n.links.book.Record(p); err != nil {
-		n.log.Warn("failed to record connections that use pre-reload certificates", "error", err)
+	if err := lc.book.Record(p); err != nil {
+		lc.log.Warn("failed to record connections that use pre-reload certificates", "error", err)
 	}
 }
 
 // internode returns the internode port if it uses TLS.
-func (n *Node) internode() (links.Port, bool) {
-	if n.inst == nil || !n.inst.Internode.Active() {
+func (lc *linkCloser) internode() (links.Port, bool) {
+	if lc.inst == nil || !lc.inst.Internode.Active() {
 		return links.Port{}, false
 	}
 
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return links.PortOf(n.inst).InRing(n.ring.view), true
+	lc.mu.Lock()
+	defer lc.mu.Unlock()
+	return links.PortOf(lc.inst).InRing(lc.ring.view), true
 }
 
 // cycle continues a request to close old connections. It returns when to call it again.
-func (n *Node) cycle(ctx context.Context) time.Time {
+func (lc *linkCloser) cycle(ctx context.Context, afterStep func()) time.Time {
 	for ctx.Err() == nil {
-		v := n.linkView(ctx)
+		v := lc.linkView(ctx)
 		a := links.Decide(v)
-		if a.Reason != n.links.action.Reason && a.Code != "" {
-			n.log.Info("links", "do", a.Step, "reason", a.Code, "why", a.Message)
+		if a.Reason != lc.action.Reason && a.Code != "" {
+			lc.log.Info("links", "do", a.Step, "reason", a.Code, "why", a.Message)
 		}
-		n.links.action = a
+		lc.action = a
 		var err error
 		switch a.Step {
 		case links.CloseLinks:
-			err = n.endLinks(ctx, v, a)
+			err = lc.endLinks(ctx, v, a)
 		case links.CallPeers:
-			n.callPeers(ctx, v.Present)
+			lc.callPeers(ctx, v.Present)
 		case links.PeerReconnected:
-			n.links.settled = v.Now
-			err = n.links.book.Back()
+			lc.settled = v.Now
+			err = lc.book.Back()
 		case links.Finish:
-			err = n.links.book.Finish(v.Request, a.Code, a.Message)
+			err = lc.book.Finish(v.Request, a.Code, a.Message)
 		default:
 			return a.Again
 		}
 		if err != nil {
-			n.log.Error("failed to close old connections", "error", err)
-			return n.o.Clock.Now().Add(firstTick)
+			lc.log.Error("failed to close old connections", "error", err)
+			return lc.o.Clock.Now().Add(firstTick)
 		}
-		n.prepareHello()
+		afterStep()
 	}
 	return time.Time{}
 }
 
-func (n *Node) linkView(ctx context.Context) links.View {
-	v := links.View{Now: n.o.Clock.Now(), Busy: n.links.busy, Asked: n.links.asked}
-	n.mu.Lock()
-	if len(n.ring.view.GetMembers()) > 0 {
-		n.links.lacksPorts = cassandra.LacksPorts(n.ring.view)
+func (lc *linkCloser) linkView(ctx context.Context) links.View {
+	v := links.View{Now: lc.o.Clock.Now(), Busy: lc.busy, Asked: lc.asked}
+	lc.mu.Lock()
+	if len(lc.ring.view.GetMembers()) > 0 {
+		lc.lacksPorts = cassandra.LacksPorts(lc.ring.view)
 	}
-	if n.target != nil {
-		v.Request, v.Orders = n.target.Cycle, links.OrdersFrom(n.target.CycleOrders)
-		if n.target.CycleUntil != nil {
-			v.Until = n.target.CycleUntil.AsTime()
+	if lc.target != nil {
+		v.Request, v.Orders = lc.target.Cycle, links.OrdersFrom(lc.target.CycleOrders)
+		if lc.target.CycleUntil != nil {
+			v.Until = lc.target.CycleUntil.AsTime()
 		}
 	}
-	n.mu.Unlock()
+	lc.mu.Unlock()
 
-	_, v.CanCall = n.o.Reloader.(reload.SchemaReader)
-	v.Called = n.links.called
+	_, v.CanCall = lc.o.Reloader.(reload.SchemaReader)
+	v.Called = lc.called
 
-	n.checkDrain(ctx, v.Request)
-	v.Uncuttable = n.whyUncuttable()
+	lc.checkDrain(ctx, v.Request)
+	v.Uncuttable = lc.whyUncuttable()
 
-	p, ok := n.internode()
+	p, ok := lc.internode()
 	if ok {
-		v.MustReset, v.Spacing, v.Settled = n.links.drain.mustReset(), n.inst.RequestTimeout, n.links.settled
-		m := n.links.book.Memory()
-		v.Present, v.Unread = n.links.book.Look(p, m.Cut != nil)
+		v.MustReset, v.Spacing, v.Settled = lc.drain.mustReset(), lc.inst.RequestTimeout, lc.settled
+		m := lc.book.Memory()
+		v.Present, v.Unread = lc.book.Look(p, m.Cut != nil)
 	}
-	v.Memory = n.links.book.Memory()
-	v.Closed = n.linksClosed()
+	v.Memory = lc.book.Memory()
+	v.Closed = lc.linksClosed()
 	return v
 }
 
 // linksClosed returns why connections may not be closed now. It checks the gates for changes that need no claim.
-func (n *Node) linksClosed() links.Reason {
-	v := decide.View{Now: n.o.Clock.Now(), Mode: n.mode(), Copied: n.folder.Copied(), Store: decide.StoreView{Manageable: true}}
-	v.Hold, _ = install.Held(n.o.Config.HoldFile)
-	n.mu.Lock()
-	v.Suspended, v.Frozen, v.Released, v.Connected = n.suspended, decide.InForce(n.frozenBy, v.Now), n.released, n.online.Connected
-	n.mu.Unlock()
+func (lc *linkCloser) linksClosed() links.Reason {
+	v := decide.View{Now: lc.o.Clock.Now(), Mode: lc.mode(), Copied: lc.folder.Copied(), Store: decide.StoreView{Manageable: true}}
+	v.Hold, _ = install.Held(lc.o.Config.HoldFile)
+	lc.mu.Lock()
+	v.Suspended, v.Frozen, v.Released, v.Connected = lc.suspended, decide.InForce(lc.frozenBy, v.Now), lc.released, lc.online.Connected
+	lc.mu.Unlock()
 	for _, g := range decide.Gates {
 		if reason, message, _, closed := g(v, decide.Action{Do: "cycle"}); closed {
 			return links.Reason{Code: reason, Message: message}
@@ -170,10 +164,10 @@ func (n *Node) linksClosed() links.Reason {
 		return links.Reason{Code: "released", Message: "the cluster was " + v.Released}
 	case !v.Connected:
 		return links.Reason{Code: "offline", Message: "no controller can be reached: a freeze would not be heard"}
-	case !n.presence.Normal():
+	case !lc.presence.Normal():
 		return links.Reason{Code: "node-not-normal", Message: "not all of Cassandra's ports listen"}
 	}
-	for _, f := range n.stores {
+	for _, f := range lc.stores {
 		if f.State == agentv1.InstallState_INSTALL_STATE_MOVING {
 			return links.Reason{Code: "moving", Message: "an interrupted install of store " + f.Store + " has to end first"}
 		}
@@ -183,8 +177,8 @@ func (n *Node) linksClosed() links.Reason {
 
 // callPeers makes Cassandra ask each member for its schema version. Cassandra dials only when it has a message, and a quiet pair of
 // a large ring exchanges none for many minutes.
-func (n *Node) callPeers(ctx context.Context, open []links.Link) {
-	jvm, ok := n.o.Reloader.(reload.SchemaReader)
+func (lc *linkCloser) callPeers(ctx context.Context, open []links.Link) {
+	jvm, ok := lc.o.Reloader.(reload.SchemaReader)
 	if !ok {
 		return
 	}
@@ -195,52 +189,52 @@ func (n *Node) callPeers(ctx context.Context, open []links.Link) {
 		versions, err = cassandra.ParseSchemaVersions(out)
 	}
 	if err != nil {
-		n.log.Warn("failed to make Cassandra call its peers; waiting for gossip", "error", err)
+		lc.log.Warn("failed to make Cassandra call its peers; waiting for gossip", "error", err)
 	}
 
-	n.links.called = links.RollCall{At: n.o.Clock.Now(), Failed: err != nil, Open: open}
+	lc.called = links.RollCall{At: lc.o.Clock.Now(), Failed: err != nil, Open: open}
 	for member, version := range versions {
 		if version == "" {
-			n.links.called.Silent = append(n.links.called.Silent, member.Addr())
+			lc.called.Silent = append(lc.called.Silent, member.Addr())
 		}
 	}
 }
 
 // endLinks closes the connections of an action. Unless the request is urgent, it does nothing while Cassandra streams.
-func (n *Node) endLinks(ctx context.Context, v links.View, a links.Action) error {
-	n.links.asked, n.links.busy = v.Now, links.Reason{}
+func (lc *linkCloser) endLinks(ctx context.Context, v links.View, a links.Action) error {
+	lc.asked, lc.busy = v.Now, links.Reason{}
 	if !v.Orders.Urgent {
-		n.links.busy = n.streaming(ctx)
+		lc.busy = lc.streaming(ctx)
 	}
-	if n.links.busy.Code != "" {
+	if lc.busy.Code != "" {
 		return nil
 	}
-	if closed := n.linksClosed(); closed.Code != "" {
+	if closed := lc.linksClosed(); closed.Code != "" {
 		return nil // a gate closed after the decision; the caller decides again
 	}
-	if n.o.Cutter == nil {
-		return n.links.book.Finish(v.Request, "no-helper", "this agent was started without a helper that may end connections")
+	if lc.o.Cutter == nil {
+		return lc.book.Finish(v.Request, "no-helper", "this agent was started without a helper that may end connections")
 	}
-	begun := links.Cut{Request: v.Request, Peer: a.Peer, Links: a.Links, At: n.o.Clock.Now().UTC(), Drained: a.Drain,
+	begun := links.Cut{Request: v.Request, Peer: a.Peer, Links: a.Links, At: lc.o.Clock.Now().UTC(), Drained: a.Drain,
 		Method: v.Orders.Method, Addresses: a.Addresses}
 	if earlier := v.Memory.Cut; earlier != nil { // a reset after a drain
 		begun.Request, begun.Method = earlier.Request, earlier.Method
 	}
-	if err := n.links.book.Begin(begun); err != nil {
+	if err := lc.book.Begin(begun); err != nil {
 		return err
 	}
-	cut, err := n.o.Cutter.CloseLinks(ctx, n.o.Instance.Config, a)
+	cut, err := lc.o.Cutter.CloseLinks(ctx, lc.o.Instance.Config, a)
 	if err != nil {
 		f := fault.From(err)
-		return n.links.book.Finish(v.Request, f.Reason, clip.Bytes(f.Error(), 500))
+		return lc.book.Finish(v.Request, f.Reason, clip.Bytes(f.Error(), 500))
 	}
-	n.log.Info("links cut", "peer", a.Peer, "cut", cut, "named", len(a.Links), "drained", a.Drain)
+	lc.log.Info("links cut", "peer", a.Peer, "cut", cut, "named", len(a.Links), "drained", a.Drain)
 	return nil
 }
 
 // streaming returns why Cassandra must not be disturbed. An unclear answer also counts as a reason.
-func (n *Node) streaming(ctx context.Context) links.Reason {
-	s, ok := n.o.Reloader.(reload.Streamer)
+func (lc *linkCloser) streaming(ctx context.Context) links.Reason {
+	s, ok := lc.o.Reloader.(reload.Streamer)
 	if !ok {
 		return links.Reason{Code: "streams-unknown", Message: "this agent has no way to ask whether Cassandra streams"}
 	}
@@ -257,14 +251,14 @@ func (n *Node) streaming(ctx context.Context) links.Reason {
 }
 
 // linkFacts describes old connections for the controllers.
-func (n *Node) linkFacts() *agentv1.LinkFacts {
-	if n.links.book == nil {
+func (lc *linkCloser) linkFacts() *agentv1.LinkFacts {
+	if lc.book == nil {
 		return nil
 	}
-	m := n.links.book.Memory()
+	m := lc.book.Memory()
 	f := &agentv1.LinkFacts{Unseen: clip.Bytes(m.Unseen, 500), Old: uint32(len(m.Old)), Cycled: m.Done, Result: m.Result,
 		Detail: clip.Bytes(m.Detail, 500)}
-	if n.links.lacksPorts {
+	if lc.lacksPorts {
 		f.Unseen = "members of the ring share an address, and its listing has no ports; check that the agent can run `nodetool -pp status`"
 	}
 	peers := links.Peers(m.Old)
@@ -280,24 +274,24 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 	if !m.Recorded.IsZero() {
 		f.Recorded = timestamppb.New(m.Recorded)
 	}
-	if err := n.whyUncuttable(); err != nil {
+	if err := lc.whyUncuttable(); err != nil {
 		f.Uncuttable = clip.Bytes(fault.From(err).Error(), 500)
 	}
-	n.addDrainFacts(f)
-	if a := n.links.action; a.Step == links.Wait {
+	lc.addDrainFacts(f)
+	if a := lc.action; a.Step == links.Wait {
 		f.Waits, f.WaitsFor = a.Code, clip.Bytes(a.Message, 500)
 	}
 	return f
 }
 
-func (n *Node) linkStatus() *nodestatus.LinkStatus {
-	f := n.linkFacts()
+func (lc *linkCloser) linkStatus() *nodestatus.LinkStatus {
+	f := lc.linkFacts()
 	if f == nil {
 		return nil
 	}
 	s := &nodestatus.LinkStatus{Old: int(f.Old), Unseen: f.Unseen, Cycled: f.Cycled, Result: f.Result, Detail: f.Detail,
 		WaitsFor: f.WaitsFor}
-	for _, p := range links.Peers(n.links.book.Memory().Old) {
+	for _, p := range links.Peers(lc.book.Memory().Old) {
 		s.Peers = append(s.Peers, p.String())
 	}
 	if f.Since != nil {
@@ -306,8 +300,8 @@ func (n *Node) linkStatus() *nodestatus.LinkStatus {
 	if f.Recorded != nil {
 		s.Recorded = f.Recorded.AsTime()
 	}
-	n.mu.Lock()
-	s.Request = n.target.GetCycle()
-	n.mu.Unlock()
+	lc.mu.Lock()
+	s.Request = lc.target.GetCycle()
+	lc.mu.Unlock()
 	return s
 }

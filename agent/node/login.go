@@ -28,7 +28,7 @@ import (
 // directory may lock a role after repeated failures. A different password is tried at once.
 const refusedFor = time.Hour
 
-// login records the last refused login. Only the health goroutine uses it.
+// login records the last refused login.
 type login struct {
 	refused  [sha256.Size]byte
 	until    time.Time
@@ -37,38 +37,38 @@ type login struct {
 
 // openCQL connects to the node's own CQL port and logs in. It skips attempts that must fail: a refused certificate adds
 // a line to Cassandra's log, and a refused password counts against the role.
-func (n *Node) openCQL(ctx context.Context, inst *cassandra.Instance) (*cql.Conn, error) {
-	conf := n.o.Instance.CQL
+func (hc *healthChecker) openCQL(ctx context.Context, inst *cassandra.Instance) (*cql.Conn, error) {
+	conf := hc.o.Instance.CQL
 	asks := asksForPassword(inst.RunningAuthenticator())
 	if conf.Off {
 		return nil, fault.New(fault.Refused, "cql-off", "cql.off is set in agent.yaml")
 	}
-	shared := conf.Username == "" && n.lent == nil && asks
-	if shared && !n.ringLogin.obtain(ctx) {
+	shared := conf.Username == "" && hc.lent == nil && asks
+	if shared && !hc.ringLogin.obtain(ctx) {
 		return nil, noLogin(inst)
 	}
 	port := inst.CQLPort()
 	o := cql.Options{Address: netip.AddrPortFrom(port.Address, port.Port).String(), Username: conf.Username}
 	var err error
-	if o.TLS, err = n.cqlTLS(inst); err != nil {
+	if o.TLS, err = hc.cqlTLS(inst); err != nil {
 		return nil, err
 	}
 	switch {
 	case logsInByCertificate(inst):
-		return n.ringLogin.openByCertificate(ctx, inst, o)
+		return hc.ringLogin.openByCertificate(ctx, inst, o)
 	case shared:
-		return n.ringLogin.open(ctx, inst, o, func(role string) func(bool) {
-			return n.protections.own.BeginLogin(role, port.Address, n.o.Clock.Now)
+		return hc.ringLogin.open(ctx, inst, o, func(role string) func(bool) {
+			return hc.ownAttempts.BeginLogin(role, port.Address, hc.o.Clock.Now)
 		})
-	case n.lent != nil && asks:
-		return n.openLent(ctx, o)
+	case hc.lent != nil && asks:
+		return hc.openLent(ctx, o)
 	case conf.Username != "":
 		if o.Password, err = conf.Password.Password(); err != nil {
 			return nil, err
 		}
 		defer clear(o.Password)
 	}
-	return n.logIn(ctx, o)
+	return hc.logIn(ctx, o)
 }
 
 // logsInByCertificate reports whether Cassandra takes the node's certificate as the agent's login. A client that presents
@@ -101,14 +101,14 @@ func openByCertificate(ctx context.Context, inst *cassandra.Instance, o cql.Opti
 }
 
 // logIn tries a login, unless Cassandra refused it within the hour.
-func (n *Node) logIn(ctx context.Context, o cql.Options) (*cql.Conn, error) {
-	now, sum := n.o.Clock.Now(), loginSum(o)
-	if n.login.refuses(sum, now) {
-		return nil, n.login.lastTold
+func (hc *healthChecker) logIn(ctx context.Context, o cql.Options) (*cql.Conn, error) {
+	now, sum := hc.o.Clock.Now(), loginSum(o)
+	if hc.login.refuses(sum, now) {
+		return nil, hc.login.lastTold
 	}
 	c, err := cql.Open(ctx, o)
 	if fault.HasReason(err, "cql-login-refused") {
-		n.login = login{refused: sum, until: now.Add(refusedFor), lastTold: err}
+		hc.login = login{refused: sum, until: now.Add(refusedFor), lastTold: err}
 	}
 	return c, err
 }
@@ -131,7 +131,7 @@ func asksForPassword(class string) bool {
 }
 
 // cqlTLS returns the TLS configuration for the node's CQL port, or nil if the port is plaintext only.
-func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
+func (hc *healthChecker) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	s := inst.Client
 	if !s.Active() || inst.OtherPorts.RunningSecondCQL != 0 { // a second port takes TLS from the first
 		return nil, nil
@@ -143,12 +143,12 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	if store.Dormant && !inst.Loaded.Client.AcceptsTLS() {
 		return nil, nil
 	}
-	own, err := install.ClientCertificate(store, n.now())
+	own, err := install.ClientCertificate(store, hc.now())
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Unavailable, "cql-no-certificate", "the node's own certificate cannot be read")
 	}
 	anchors := install.Trusted(store)
-	now := n.o.Clock.Now()
+	now := hc.o.Clock.Now()
 	present := inst.RunningClientAuth() == "true" || logsInByCertificate(inst)
 	if present {
 		if why := wouldRefuse(own, anchors, now); why != "" {
@@ -246,39 +246,39 @@ func loginFinding(err error) *agentv1.Finding {
 }
 
 // borrow sets up getting the CQL login from the controllers. It is leased from Vault if agent.yaml asks for that.
-func (n *Node) borrow() {
-	n.ringLogin.call = n.client.Call
-	if n.o.Instance.CQL.Login != config.LoginVault {
+func (hc *healthChecker) borrow() {
+	hc.ringLogin.call = hc.client.Call
+	if hc.o.Instance.CQL.Login != config.LoginVault {
 		return
 	}
-	apart := connection.Apart{Controllers: n.o.Config.Controllers, TLS: connection.IdentityTLS(n.folder.Identity, n.now),
-		Dialer: n.o.Dialer}
-	n.lent = lease.New(lease.Options{Call: n.client.Call, Last: apart.Call, Clock: n.o.Clock, Jitter: n.o.Jitter, Logger: n.log})
+	apart := connection.Apart{Controllers: hc.o.Config.Controllers, TLS: connection.IdentityTLS(hc.folder.Identity, hc.now),
+		Dialer: hc.o.Dialer}
+	hc.lent = lease.New(lease.Options{Call: hc.client.Call, Last: apart.Call, Clock: hc.o.Clock, Jitter: hc.o.Jitter, Logger: hc.log})
 }
 
 // openLent logs in with the leased login. If Cassandra refuses it, Vault may have revoked it, so openLent tries once
 // with a new one.
-func (n *Node) openLent(ctx context.Context, o cql.Options) (*cql.Conn, error) {
+func (hc *healthChecker) openLent(ctx context.Context, o cql.Options) (*cql.Conn, error) {
 	var err error
-	if o.Username, o.Password, err = n.lent.Login(ctx); err != nil {
+	if o.Username, o.Password, err = hc.lent.Login(ctx); err != nil {
 		return nil, err
 	}
-	known := n.login.refuses(loginSum(o), n.o.Clock.Now())
-	c, err := n.logIn(ctx, o)
+	known := hc.login.refuses(loginSum(o), hc.o.Clock.Now())
+	c, err := hc.logIn(ctx, o)
 	clear(o.Password)
 	if known || !fault.HasReason(err, "cql-login-refused") {
 		return c, err
 	}
-	if o.Username, o.Password, err = n.lent.Replace(ctx); err != nil {
+	if o.Username, o.Password, err = hc.lent.Replace(ctx); err != nil {
 		return nil, err
 	}
 	defer clear(o.Password)
-	c, err = n.logIn(ctx, o)
+	c, err = hc.logIn(ctx, o)
 	if fault.HasReason(err, "cql-login-refused") {
-		n.login.lastTold = fault.New(fault.Refused, "cql-login-refused",
+		hc.login.lastTold = fault.New(fault.Refused, "cql-login-refused",
 			"Cassandra refuses the new login of role %.100q that Vault made", o.Username).
 			Do("check that Vault's database engine connects to this cluster, and that system_auth has replicas in this data centre")
-		return nil, n.login.lastTold
+		return nil, hc.login.lastTold
 	}
 	return c, err
 }

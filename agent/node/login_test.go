@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"io"
 	"log/slog"
 	"net/netip"
 	"os"
@@ -21,13 +20,18 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
-	shared "github.com/cassandra-security-manager/csm/shared/config"
+	secrets "github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
+// sharing returns what the goroutines of a node share, without a state folder.
+func sharing(o Options) *shared {
+	return &shared{o: o, log: slog.New(slog.DiscardHandler), healthAsked: newSignal()}
+}
+
 // asked is the CQL side of an agent, connected to a plaintext test server.
 type asked struct {
-	*Node
+	*healthChecker
 	clock  *clockwork.FakeClock
 	server *cqltest.Server
 	inst   *cassandra.Instance
@@ -60,13 +64,13 @@ func newAsked(t *testing.T, s *cqltest.Server, authenticator string) *asked {
 	a := &asked{clock: clockwork.NewFakeClock(), server: s, pass: filepath.Join(t.TempDir(), "cql.password"),
 		tool: &netstats{out: "Mode: NORMAL\nNot sending any streams.\n"},
 		inst: &cassandra.Instance{RPC: at.Addr(), NativePort: at.Port(), NativeTransport: true, Authenticator: authenticator}}
-	a.Node = &Node{log: slog.New(slog.NewTextHandler(io.Discard, nil)), o: Options{Clock: a.clock, Reloader: a.tool}}
+	a.healthChecker = &healthChecker{shared: sharing(Options{Clock: a.clock, Reloader: a.tool})}
 	return a
 }
 
 func (a *asked) password(t *testing.T, text string) {
 	t.Helper()
-	a.o.Instance.CQL = config.CQL{Username: "csm_agent", Password: shared.Reference("file:" + a.pass)}
+	a.o.Instance.CQL = config.CQL{Username: "csm_agent", Password: secrets.Reference("file:" + a.pass)}
 	if err := os.WriteFile(a.pass, []byte(text+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -48,9 +48,9 @@ type medusaProblem struct {
 	isUnwritable bool
 }
 
-// medusaKeeper gives Medusa its files, and keeps medusa.ini in step with Cassandra. Only its own goroutine uses it.
+// medusaKeeper gives Medusa its files, and keeps medusa.ini in step with Cassandra.
 type medusaKeeper struct {
-	*Node
+	*shared
 	folder medusa.Folder
 	// askAt and editAt are the earliest times of the next request to the controllers, and to the helper.
 	askAt, editAt time.Time
@@ -63,11 +63,14 @@ type medusaKeeper struct {
 	received time.Time
 }
 
-func (n *Node) watchMedusa(ctx context.Context) {
-	ticker := n.o.Clock.NewTicker(medusaTick)
+func newMedusaKeeper(sh *shared) *medusaKeeper {
+	return &medusaKeeper{shared: sh, folder: medusa.FolderIn(sh.o.Instance.StoreFolders()[0])}
+}
+
+func (k *medusaKeeper) watchMedusa(ctx context.Context) {
+	ticker := k.o.Clock.NewTicker(medusaTick)
 	defer ticker.Stop()
 
-	k := medusaKeeper{Node: n, folder: medusa.FolderIn(n.o.Instance.StoreFolders()[0])}
 	for {
 		select {
 		case <-ctx.Done():
@@ -78,19 +81,19 @@ func (n *Node) watchMedusa(ctx context.Context) {
 	}
 }
 
-func (n *Node) readMedusa() (medusa.Config, error) {
-	return medusa.Read(n.o.Instance.MedusaFile(), n.o.Instance.StoreFolders()[0])
+func (sh *shared) readMedusa() (medusa.Config, error) {
+	return medusa.Read(sh.o.Instance.MedusaFile(), sh.o.Instance.StoreFolders()[0])
 }
 
 // whyNoMedusaEdit says why the agent leaves a readable medusa.ini alone, or returns "".
-func (n *Node) whyNoMedusaEdit(c medusa.Config) string {
-	_, hasEditor := n.o.Restarter.(restart.MedusaEditor)
+func (sh *shared) whyNoMedusaEdit(c medusa.Config) string {
+	_, hasEditor := sh.o.Restarter.(restart.MedusaEditor)
 	switch {
 	case c.Obstacle != "":
 		return c.Obstacle
-	case !n.o.Instance.ManageYAML || !hasEditor:
+	case !sh.o.Instance.ManageYAML || !hasEditor:
 		return "the agent may not edit files; `csm-agent join --allow edit` allows it"
-	case len(n.o.Config.Cassandra) > 1 && n.o.Instance.MedusaConfig == "":
+	case len(sh.o.Config.Cassandra) > 1 && sh.o.Instance.MedusaConfig == "":
 		return "the host has several instances; set medusa_config in agent.yaml"
 	}
 	return ""
@@ -108,20 +111,20 @@ func medusaView(c medusa.Config, inst *cassandra.Instance) (v medusa.View, isKno
 }
 
 // medusaFacts returns nil if Medusa is not installed.
-func (n *Node) medusaFacts(inst *cassandra.Instance) *agentv1.MedusaFacts {
-	if !medusa.IsInstalled(n.o.Instance.MedusaFile(), os.Getenv("PATH")) {
+func (ck *configKeeper) medusaFacts(inst *cassandra.Instance) *agentv1.MedusaFacts {
+	if !medusa.IsInstalled(ck.o.Instance.MedusaFile(), os.Getenv("PATH")) {
 		return nil
 	}
-	c, err := n.readMedusa()
+	c, err := ck.readMedusa()
 	if err != nil {
 		return &agentv1.MedusaFacts{}
 	}
 
-	n.mu.Lock()
-	problem := n.medusaProblem
-	n.mu.Unlock()
+	ck.mu.Lock()
+	problem := ck.medusaProblem
+	ck.mu.Unlock()
 
-	f, obstacle := c.Facts(), n.whyNoMedusaEdit(c)
+	f, obstacle := c.Facts(), ck.whyNoMedusaEdit(c)
 	v, _ := medusaView(c, inst)
 	f.AgentServes, f.KeepsLogin = obstacle == "" && !problem.isUnwritable, v.KeepsLogin()
 	if inst.OtherPorts.OmitsCQL { // no files help then (CassandraConfigReader.native_port in Medusa 0.31)
@@ -136,21 +139,21 @@ func (n *Node) medusaFacts(inst *cassandra.Instance) *agentv1.MedusaFacts {
 }
 
 // whyMedusaLacksJMXLogin holds the restart after which Medusa would write empty backups.
-func (n *Node) whyMedusaLacksJMXLogin() string {
-	c, err := n.readMedusa()
-	if err != nil || n.whyNoMedusaEdit(c) != "" || !n.presence.Normal() { // the agent would not write it now
+func (ck *configKeeper) whyMedusaLacksJMXLogin() string {
+	c, err := ck.readMedusa()
+	if err != nil || ck.whyNoMedusaEdit(c) != "" || !ck.presence.Normal() { // the agent would not write it now
 		return ""
 	}
 	if c.Lines.JMX || c.HasOwnJMXLogin {
 		return ""
 	}
 
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.medusaProblem.isUnwritable && !c.Lines.TLS { // the controllers' gate has decided, as for an agent without consent
+	ck.mu.Lock()
+	defer ck.mu.Unlock()
+	if ck.medusaProblem.isUnwritable && !c.Lines.TLS { // the controllers' gate has decided, as for an agent without consent
 		return ""
 	}
-	return "the agent has not written the login to JMX into " + n.o.Instance.MedusaFile()
+	return "the agent has not written the login to JMX into " + ck.o.Instance.MedusaFile()
 }
 
 func (k *medusaKeeper) keep(ctx context.Context) {
@@ -185,7 +188,7 @@ func (k *medusaKeeper) keep(ctx context.Context) {
 
 // changeableInstance returns nil while Cassandra is down, or the agent may change nothing.
 func (k *medusaKeeper) changeableInstance() *cassandra.Instance {
-	if _, isHeld := install.Held(k.o.Config.HoldFile); isHeld || k.halted() != nil || k.Node.folder.Copied() {
+	if _, isHeld := install.Held(k.o.Config.HoldFile); isHeld || k.halted() != nil || k.shared.folder.Copied() {
 		return nil
 	}
 
@@ -194,7 +197,7 @@ func (k *medusaKeeper) changeableInstance() *cassandra.Instance {
 	if !k.up || k.released != "" {
 		return nil
 	}
-	return k.ownCert
+	return k.lastInst
 }
 
 // edit calls the helper once even if nothing differs, so that a plan knows whether it can write the file.

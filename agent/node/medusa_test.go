@@ -29,7 +29,7 @@ func (e *medusaEditor) EditMedusa(_ context.Context, want medusa.Lines) error {
 func (h *host) keeper() (*medusaKeeper, *medusaEditor) {
 	editor := &medusaEditor{}
 	h.o.Restarter = editor
-	return &medusaKeeper{Node: h.Node, folder: medusa.FolderIn(h.stores)}, editor
+	return &medusaKeeper{shared: h.shared, folder: medusa.FolderIn(h.stores)}, editor
 }
 
 func (h *host) giveMedusaFiles(k *medusaKeeper) {
@@ -42,7 +42,7 @@ func (h *host) giveMedusaFiles(k *medusaKeeper) {
 func TestAStoppedAgentLeavesMedusaAlone(t *testing.T) {
 	checkStops(t, []string{"held", "frozen", "copied", "released"}, func(h *host, stop func()) bool {
 		stop()
-		h.up, h.ownCert = true, h.inst
+		h.up, h.lastInst = true, h.inst
 		k, _ := h.keeper()
 		return k.changeableInstance() != nil
 	})
@@ -91,7 +91,7 @@ func TestAReleasedNodeListsOnlyTheHookThatRunsTheAgent(t *testing.T) {
 
 	for script, want := range map[string]bool{"systemctl restart cassandra\n": false, "'/usr/bin/csm-agent' helper relaunch x\n": true} {
 		h.write(hook, "#!/bin/sh\n"+script)
-		if got := slices.ContainsFunc(h.keptFiles(), func(f *agentv1.KeptFile) bool { return f.Path == hook }); got != want {
+		if got := slices.ContainsFunc(h.config.keptFiles(), func(f *agentv1.KeptFile) bool { return f.Path == hook }); got != want {
 			t.Errorf("%q: got %t, want %t", script, got, want)
 		}
 	}

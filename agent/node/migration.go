@@ -5,11 +5,10 @@ import (
 	"context"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/agent/linklog"
+	"github.com/cassandra-security-manager/csm/agent/guard"
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/restart"
@@ -18,94 +17,87 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
-// migration is the node's part in a migration. The main loop uses runner, and the health goroutine uses log.
-type migration struct {
-	runner *restart.Runner
-	log    *linklog.Follower
-	// library belongs to the main loop.
+// configKeeper is the part of the main loop that edits Cassandra's files and restarts it: the steps of a migration, and the guard.
+type configKeeper struct {
+	*instance
+	runner  *restart.Runner
+	guard   *guard.Guard
 	library libraryCheck
 	// process is Cassandra's as it was first seen, because each reading of its start differs a little.
 	process cassandra.Process
 }
 
 // startOf returns when Cassandra started, in Unix seconds, or 0.
-func (m *migration) startOf(p cassandra.Process) int64 {
-	if p.ID != m.process.ID {
-		m.process = p
+func (ck *configKeeper) startOf(p cassandra.Process) int64 {
+	if p.ID != ck.process.ID {
+		ck.process = p
 	}
-	if m.process.Started.IsZero() {
+	if ck.process.Started.IsZero() {
 		return 0
 	}
-	return m.process.Started.Unix()
+	return ck.process.Started.Unix()
 }
 
-func (n *Node) openMigration() {
-	site := n.o.Instance.RestartSite(n.o.Watched)
-	site.Read.Proc = n.o.Proc
-	if n.o.Restarter == nil {
+func (ck *configKeeper) openMigration() {
+	site := ck.o.Instance.RestartSite(ck.o.Watched)
+	site.Read.Proc = ck.o.Proc
+	if ck.o.Restarter == nil {
 		site.ManageYAML, site.Hook = false, ""
 	}
-	n.migration = migration{log: linklog.New(filepath.Join(n.folder.Dir(), "link-encryption.json")),
-		runner: restart.Open(restart.Options{Site: site, Host: n.o.Restarter, Dir: n.folder.Dir(), Logger: n.log, Wake: n.poke,
-			HasInstalled: n.hasInstalled, Anchors: n.targetAnchors, Now: n.now})}
+	ck.runner = restart.Open(restart.Options{Site: site, Host: ck.o.Restarter, Dir: ck.folder.Dir(), Logger: ck.log, Wake: ck.poke,
+		HasInstalled: ck.hasInstalled, Anchors: ck.targetAnchors, Now: ck.now})
 }
 
-func (n *Node) targetAnchors() [][]byte {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.target.GetAnchors()
-}
-
-func (n *Node) hasInstalled(store string) bool {
-	_, err := os.Stat(n.installer.Record(n.site(&cassandra.Store{Name: store})))
+func (in *instance) hasInstalled(store string) bool {
+	_, err := os.Stat(in.installer.Record(in.site(&cassandra.Store{Name: store})))
 	return err == nil
 }
 
 // migrate advances the node's step of a migration, if it has one.
 func (n *Node) migrate(ctx context.Context, target *agentv1.Target) {
-	if target.GetMigration() == nil && n.migration.runner.IsIdle() {
+	if target.GetMigration() == nil && n.config.runner.IsIdle() {
 		return
 	}
-	v := restart.View{Now: n.now(), Target: target.GetMigration(), Informed: target != nil, Held: n.whyHeld(), Required: n.guard.Required,
-		Up: n.inst != nil && n.presence.Normal(), Stores: cmp.Or(n.unusableStores(), n.whyNoJMXLoginFile()),
-		Isolated: func() string { return n.isolated(ctx) }, PeersDown: func() bool { return n.arePeersDown(ctx, n.inst) }}
+	v := restart.View{Now: n.now(), Target: target.GetMigration(), Informed: target != nil, Held: n.whyHeld(), Required: n.config.guard.Required,
+		Up: n.inst != nil && n.presence.Normal(), Stores: cmp.Or(n.unusableStores(), n.config.whyNoJMXLoginFile()),
+		Isolated: func() string { return n.config.isolated(ctx) }, PeersDown: func() bool { return n.config.arePeersDown(ctx, n.inst) }}
 	if n.inst != nil {
 		v.LogFile = n.logFile(n.inst)
 	}
 	if n.o.Examine {
 		n.mu.Lock()
-		v.Checked, v.Check, v.Alone = n.checks.report, n.askSelfCheck, len(n.ring.view.GetMembers()) == 1
+		v.Checked, v.Check, v.Alone = n.checked.report, n.askSelfCheck, len(n.ring.view.GetMembers()) == 1
 		n.mu.Unlock()
 	}
 
-	if n.migration.runner.Advance(ctx, v) {
+	if n.config.runner.Advance(ctx, v) {
 		n.inspect(ctx, true)
 		n.poke()
 	}
-	if v.Held == nil && n.runsWithStep(v.Up) {
-		n.removeUnusedPeerStores()
+	if v.Held == nil && n.config.runsWithStep(v.Up) {
+		n.config.removeUnusedPeerStores()
 	}
 	n.prepareHello()
 }
 
 // runsWithStep reports whether Cassandra and its file both have the settings of the last step, so that no earlier store is needed.
-func (n *Node) runsWithStep(isUp bool) bool {
-	step := n.migration.runner.Step
+func (ck *configKeeper) runsWithStep(isUp bool) bool {
+	step := ck.runner.Step
 	switch {
 	case step.Phase != agentv1.StepPhase_STEP_PHASE_DONE: // the step may still be undone
 		return false
 	case !isUp:
 		return false
-	case n.inst == nil:
+	case ck.inst == nil:
 		return false
 	}
-	return nodeconfig.Same(n.inst.Settings(), step.Want)
+	return nodeconfig.Same(ck.inst.Settings(), step.Want)
 }
 
 // unusableStores says why Cassandra must not be restarted with the stores that are on disk, or "".
 func (n *Node) unusableStores() string {
 	for _, s := range n.storesNow() {
-		f, a := n.factsOf(s.Name), decide.Next(n.view(s))
+		f, a := n.factsOf(s.Name), decide.Next(n.mover.view(s))
 		missing := len(f.LeafSha256) == 0 || len(f.Anchors) == 0 && !s.TrustUnused
 		broken := f.State == agentv1.InstallState_INSTALL_STATE_MOVING || f.State == agentv1.InstallState_INSTALL_STATE_FAILED
 		if missing || broken || s.Dormant && (a.Do != decide.Rest || a.Reason == "no-target") {
@@ -117,17 +109,17 @@ func (n *Node) unusableStores() string {
 
 // isolated says why the node has not found its ring after a restart, or "". Open ports do not show that: a node whose TLS
 // settings its peers refuse starts like any other.
-func (n *Node) isolated(ctx context.Context) string {
-	n.mu.Lock()
-	hasJustFailed := n.o.Clock.Since(n.ring.failed) < relistAfter
-	n.mu.Unlock()
+func (ck *configKeeper) isolated(ctx context.Context) string {
+	ck.mu.Lock()
+	hasJustFailed := ck.o.Clock.Since(ck.ring.failed) < relistAfter
+	ck.mu.Unlock()
 	if !hasJustFailed { // the step asks five times a second, and each failure has started a JVM
-		n.listRing(ctx)
+		ck.listRing(ctx)
 	}
 
-	n.mu.Lock()
-	view := n.ring.view
-	n.mu.Unlock()
+	ck.mu.Lock()
+	view := ck.ring.view
+	ck.mu.Unlock()
 	up := 0
 	for _, m := range view.GetMembers() {
 		if m.Up {
@@ -145,29 +137,29 @@ func (n *Node) isolated(ctx context.Context) string {
 
 // checkLinks tells which inbound links are encrypted, and tries mutual handshakes if asked to. It returns nil unless a
 // migration runs.
-func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agentv1.MigrationTarget, seq uint64) *agentv1.LinkCheck {
+func (hc *healthChecker) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agentv1.MigrationTarget, seq uint64) *agentv1.LinkCheck {
 	if t == nil {
 		return nil
 	}
-	c, err := n.judgeLinks(inst)
+	c, err := hc.judgeLinks(inst)
 	if err != nil {
 		c = &agentv1.LinkCheck{Unseen: clip.Bytes(err.Error(), 500)}
 	}
-	c.Look, c.UsesDefaultRole = seq, n.o.Instance.CQL.Username == nodeconfig.DefaultRole
+	c.Look, c.UsesDefaultRole = seq, hc.o.Instance.CQL.Username == nodeconfig.DefaultRole
 	c.Watches = t.Watch
 	if t.Handshake {
-		n.dialPeers(ctx, inst, n.peers(ctx, inst), c)
+		hc.dialPeers(ctx, inst, hc.peers(ctx, inst), c)
 	}
 	return c
 }
 
-func (n *Node) judgeLinks(inst *cassandra.Instance) (*agentv1.LinkCheck, error) {
+func (hc *healthChecker) judgeLinks(inst *cassandra.Instance) (*agentv1.LinkCheck, error) {
 	port := links.PortOf(inst)
-	n.mu.Lock()
-	port.IsShared = slices.ContainsFunc(inst.Peers(n.ring.view, nil), func(p cassandra.Peer) bool { return p.Member.Addr() == inst.Broadcast })
-	n.mu.Unlock()
+	hc.mu.Lock()
+	port.IsShared = slices.ContainsFunc(inst.Peers(hc.ring.view, nil), func(p cassandra.Peer) bool { return p.Member.Addr() == inst.Broadcast })
+	hc.mu.Unlock()
 
-	all, err := n.links.table.Links(port)
+	all, err := hc.linkTable.Links(port)
 	if err != nil {
 		return nil, err
 	}
@@ -177,5 +169,5 @@ func (n *Node) judgeLinks(inst *cassandra.Instance) (*agentv1.LinkCheck, error) 
 			inbound = append(inbound, l.Remote)
 		}
 	}
-	return n.migration.log.Check(n.logFile(inst), inbound)
+	return hc.linkLog.Check(hc.logFile(inst), inbound)
 }

@@ -20,8 +20,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
-	stdsync "sync"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,16 +31,13 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/connection"
-	"github.com/cassandra-security-manager/csm/agent/guard"
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/agent/lease"
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/agent/medusa"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/observe"
 	"github.com/cassandra-security-manager/csm/agent/probe"
-	"github.com/cassandra-security-manager/csm/agent/relay"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/state"
@@ -114,110 +110,33 @@ type Options struct {
 }
 
 // Node is the agent of one Cassandra instance. Run starts it.
+//
+// Its fields and parts belong to the main loop. The other goroutines get only shared, which has no way back to them.
 type Node struct {
-	o         Options
-	log       *slog.Logger
-	folder    *state.Folder
-	installer *install.Installer
-	client    *connection.Client
-	watch     *watch.Watch
-	wake      chan struct{}
-	newTarget chan struct{} // wakes closeOldSessions
-	tasks     chan *agentv1.ProofTask
-	relay     *relay.Relay
-	finishing atomic.Bool
+	*instance
+	mover     *mover
+	links     *linkCloser
+	config    *configKeeper
+	identity  *identityRenewer
+	inventory *inventory
 
+	watch     *watch.Watch
+	finishing atomic.Bool
 	// known is what the last run learnt of the controllers.
 	known connection.Known
 
-	// Only the main loop uses these fields.
-	inst       *cassandra.Instance
-	instErr    error
-	instJVM    *cassandra.JVM // the description that inst was read with
-	presence   cassandra.Presence
-	stores     []*agentv1.StoreFacts
-	passwords  []*agentv1.Finding    // stores whose password change is not finished
-	deletions  []*agentv1.Finding    // stores that another program keeps deleting
-	births     map[string]time.Time  // hex leaf -> notBefore
-	certified  map[string]cachedLeaf // by store
-	outcomes   uint32                // moves reported since the start
-	attempts   map[string]*decide.Attempt
-	unanswered unansweredClaims
-	trace      moveTrace // of the current action
-	failures   map[string]int
-	rest       map[string]time.Time // store -> earliest time of the next periodic proof
-	actions    map[string]decide.Action
-	stamps     map[string]string // path -> its stamp at the last full look
-	inspected  time.Time
-	pace       time.Duration
-	sent       *agentv1.Report
-	compared   *agentv1.Hello // the snapshot that was last compared with sent
-	inventory  inventory
-	flushAt    time.Time
-	// flushBroken: a kept report failed with an internal error, so waiting for it may never end.
-	flushBroken bool
-	renewAt     time.Time
-	// renewTries counts consecutive failed renewals of the identity. renewSaid is the kind of error last logged.
-	renewTries int
+	stamps    map[string]string // path -> its stamp at the last full look
+	inspected time.Time
+	pace      time.Duration
+	seeds     seedCache
 	// clockRead is when watchClock last ran.
 	clockRead reading
-	renewSaid string
-	published []byte
-	counters  nodestatus.Counters
-	links     linkWork
+
+	actions   map[string]decide.Action
 	waits     pollWait
-	migration migration
-	guard     *guard.Guard
-
-	mu         stdsync.Mutex
-	online     nodestatus.Link
-	target     *agentv1.Target
-	frozenBy   *agentv1.Frozen // from the latest target, or from the previous run until a target arrives
-	released   string
-	suspended  string
-	revoked    bool     // the controllers have refused the identity for good
-	required   []string // the guard's list
-	skew       skew
-	succession succession
-	reopen     bool // refused claims may be retried
-	wantScan   bool
-	waiting    map[string]chan *agentv1.Proof
-	early      map[string]*agentv1.Proof
-	doing      map[string]bool
-	snapshot   *agentv1.Hello
-	ownCert    *cassandra.Instance
-	roots      [][]byte
-	wanted     []string // root fingerprints; from the previous run until a target arrives
-	up         bool     // all of Cassandra's ports listen
-	ring       ring
-	localPeers []*agentv1.LocalPeer
-	jvm        jvmView
-	offers     offers
-	health     health
-	observed   observe.Result
-	// auditFinding is nil unless CSM misses events of an enabled audit log.
-	auditFinding *agentv1.Finding
-
-	// login, ringLogin and lent belong to the health goroutine. lent is nil unless the controllers lease the login.
-	login     login
-	ringLogin ringLogin
-	lent      *lease.Keeper
-	// examined is when that goroutine last examined Cassandra.
-	examined time.Time
-
-	protections protectionProofs
-	listeners   listeners
-	checks      selfChecks
-	seeds       seedCache
-
-	// peerAnchors came with the last claim. Only the main loop uses them.
-	peerAnchors [][]byte
-	// placed is the ticket of the last order. Only the main loop uses it.
-	placed string
-	// jmxClients holds when each remote user of JMX was last seen. mu guards it.
-	jmxClients map[string]time.Time
-	// medusaProblem is why the agent last failed to serve Medusa. mu guards it.
-	medusaProblem medusaProblem
+	sent      *agentv1.Report
+	compared  *agentv1.Hello // the snapshot that was last compared with sent
+	published []byte
 }
 
 // Open opens the node's state folder and builds the node. Close must be called.
@@ -243,13 +162,11 @@ func Open(o Options) (*Node, error) {
 		f.Close()
 		return nil, err
 	}
-	n := &Node{o: o, folder: f, log: o.Logger.With("instance", o.Instance.StateName()), wake: make(chan struct{}, 1),
-		newTarget: make(chan struct{}, 1),
-		tasks:     make(chan *agentv1.ProofTask, 32), certified: map[string]cachedLeaf{},
-		births: map[string]time.Time{}, attempts: map[string]*decide.Attempt{}, unanswered: unansweredClaims{},
-		failures: map[string]int{}, rest: map[string]time.Time{}, actions: map[string]decide.Action{},
-		stamps: map[string]string{}, waiting: map[string]chan *agentv1.Proof{}, early: map[string]*agentv1.Proof{},
-		doing: map[string]bool{}, pace: firstTick, ring: ring{soon: make(chan struct{}, 1)}, health: health{soon: make(chan struct{}, 1)}}
+
+	in := &instance{shared: newShared(o, f), births: map[string]time.Time{}, certified: map[string]cachedLeaf{}}
+	n := &Node{instance: in, links: newLinkCloser(in), config: &configKeeper{instance: in}, identity: &identityRenewer{shared: in.shared},
+		inventory: &inventory{instance: in}, actions: map[string]decide.Action{}, stamps: map[string]string{}, pace: firstTick}
+	n.mover = newMover(in, n.prepareHello)
 	if o.Read == nil {
 		n.o.Read = nodestatus.ReadingFor(o.Config, o.Instance, f.Identity, func() *cassandra.JVM { return n.instJVM })
 	}
@@ -267,17 +184,12 @@ func Open(o Options) (*Node, error) {
 		n.wanted, n.known = last.Wanted, last.Controllers
 	}
 	n.frozenBy, n.released = f.Stop()
-	n.openLinks()
-	n.openMigration()
-	n.openGuard()
-	n.openSelfChecks()
-	n.relay = relay.New(n.relayPort, n.log)
+	n.config.openMigration()
+	n.config.openGuard()
 	n.watch = watch.None()
 	if !o.Unwatched {
 		n.watch = watch.New(n.log)
 	}
-	n.inventory = inventory{every: o.Config.Scan.Every}
-	n.protections.asked = make(chan struct{}, 1)
 	return n, nil
 }
 
@@ -294,18 +206,12 @@ func jitter() float64 {
 	return float64(binary.BigEndian.Uint64(b[:])>>11) / (1 << 53)
 }
 
-func (n *Node) poke() {
-	select {
-	case n.wake <- struct{}{}:
-	default:
-	}
-}
-
 // Run joins if necessary, keeps the stream open, and runs the main loop until ctx ends. It finishes a running install
 // before it returns. An error is a problem that an operator must fix before the agent can work.
 func (n *Node) Run(ctx context.Context) error {
+	health := newHealthChecker(n.shared)
 	n.inspect(ctx, true)
-	if err := n.settleAll(ctx); err != nil {
+	if err := n.mover.settleAll(ctx); err != nil {
 		n.log.Error("failed to finish an interrupted install; trying again", "error", err)
 	}
 	n.inspect(ctx, true)
@@ -317,25 +223,33 @@ func (n *Node) Run(ctx context.Context) error {
 		}
 		n.inspect(ctx, true) // findings depend on the node's identity
 	}
+
+	stream := newStreamHandler(n.shared, n.mover.proofs)
 	n.client = connection.New(connection.Options{Controllers: n.o.Config.Controllers, TLS: connection.IdentityTLS(n.folder.Identity, n.now),
-		Handler: n, Clock: n.o.Clock, Dialer: n.o.Dialer, Jitter: n.o.Jitter, Logger: n.log, Hopeless: n.expired,
+		Handler: stream, Clock: n.o.Clock, Dialer: n.o.Dialer, Jitter: n.o.Jitter, Logger: n.log, Hopeless: n.expired,
 		Region: n.o.Config.Region, Datacenter: n.datacenter, Known: n.known, Learnt: n.poke, Tunnelled: n.o.Tunnelled})
-	n.borrow()
-	n.noteJMXClients() // a plan may follow the first report at once
+	jmx := newJMXKeeper(n.shared)
+	jmx.noteJMXClients() // a plan may follow the first report at once
 	n.prepareHello()
+
 	ctx, stop := context.WithCancel(ctx)
-	var wg stdsync.WaitGroup
-	wg.Go(func() { _ = n.client.Run(ctx) })
-	wg.Go(func() { n.probeNeighbours(ctx) })
-	wg.Go(func() { n.relay.Run(ctx, n.client.Call) })
-	wg.Go(func() { n.watchRing(ctx) })
-	wg.Go(func() { n.watchHealth(ctx) })
-	wg.Go(func() { n.watchAuditLog(ctx) })
-	wg.Go(func() { n.watchJMX(ctx) })
-	wg.Go(func() { n.watchMedusa(ctx) })
-	wg.Go(func() { n.closeOldSessions(ctx) })
+	var wg sync.WaitGroup
+	for _, run := range []func(context.Context){
+		func(ctx context.Context) { _ = n.client.Run(ctx) },
+		func(ctx context.Context) { stream.relay.Run(ctx, n.client.Call) },
+		(&prober{shared: n.shared, tasks: stream.tasks, offers: offers{}}).probeNeighbours,
+		(&ringWatcher{n.shared}).watchRing,
+		health.watchHealth,
+		(&auditWatcher{n.shared}).watchAuditLog,
+		jmx.watchJMX,
+		newMedusaKeeper(n.shared).watchMedusa,
+		(&sessionCloser{n.shared}).closeOldSessions,
+	} {
+		wg.Go(func() { run(ctx) })
+	}
 	defer wg.Wait()
 	defer stop()
+
 	for ctx.Err() == nil {
 		last := n.finishing.Load()
 		again := n.step(ctx)
@@ -358,10 +272,12 @@ func (n *Node) Finish() {
 func (n *Node) step(ctx context.Context) time.Time {
 	// A restart of Cassandra ends a password change, and only a full look sees the new process.
 	n.inspect(ctx, n.inst == nil || n.changed() || len(n.passwords) > 0 || n.o.Clock.Since(n.inspected) >= fullInspection)
-	n.flush(ctx)
-	n.adoptRoots()
-	n.saveServedRoots()
-	n.renewIdentity(ctx)
+	n.mover.flush(ctx)
+	if n.identity.adoptRoots() {
+		n.prepareHello()
+	}
+	n.mover.saveServedRoots()
+	n.identity.renewIdentity(ctx)
 	n.tendConfig(ctx)
 	n.sendFacts()
 	acted := false
@@ -371,12 +287,12 @@ func (n *Node) step(ctx context.Context) time.Time {
 			break
 		}
 		n.forgetKept(ctx, s)
-		a := decide.Next(n.view(s))
+		a := decide.Next(n.mover.view(s))
 		n.note(s.Name, a)
 		if a.Do != decide.Rest && a.Do != decide.Wait && ctx.Err() == nil {
 			n.publish()
-			err := n.do(ctx, s, a)
-			n.after(s.Name, a, err)
+			err := n.mover.do(ctx, s, a)
+			n.mover.after(s.Name, a, err)
 			acted = true
 			n.inspect(ctx, true)
 			n.sendFacts()
@@ -391,11 +307,11 @@ func (n *Node) step(ctx context.Context) time.Time {
 	if !acted {
 		n.client.Return(ctx)
 	}
-	if again := n.cycle(ctx); !again.IsZero() && (next.IsZero() || again.Before(next)) {
+	if again := n.links.cycle(ctx, n.prepareHello); !again.IsZero() && (next.IsZero() || again.Before(next)) {
 		next = again
 	}
 	n.sendFacts()
-	n.scan(ctx)
+	n.inventory.scan(ctx)
 	n.publish()
 	if acted {
 		n.pace = firstTick
@@ -408,7 +324,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 func (n *Node) pause(ctx context.Context, again time.Time) {
 	d := n.pace
 	n.pace = min(n.pace*3/2, cmp.Or(n.o.Tick, tick))
-	if poll := n.migration.runner.Poll(); poll > 0 {
+	if poll := n.config.runner.Poll(); poll > 0 {
 		d = min(d, poll)
 	}
 	if !again.IsZero() {
@@ -434,14 +350,14 @@ func (n *Node) inspect(ctx context.Context, full bool) {
 		if err != nil {
 			inst = nil
 		}
-		inst = n.observeConfig(inst)
+		inst = n.config.observeConfig(inst)
 		n.inst, n.instErr = inst, err
 		if err != nil {
 			n.log.Warn("failed to read cassandra.yaml", "error", err)
 			n.inst, n.stores = nil, nil
 		} else {
 			inst.UseExternalCA(n.externalCAFile())
-			inst.LinkSources = n.linkSources(inst)
+			inst.LinkSources = n.links.linkSources(inst)
 			n.resolveSeeds(ctx, inst)
 			n.followManifest(ctx, inst)
 			n.log.Debug("cassandra.yaml read", "findings", len(findings))
@@ -460,8 +376,8 @@ func (n *Node) inspect(ctx context.Context, full bool) {
 			n.inspect(ctx, true) // Cassandra started or stopped: reread its command line
 		}
 		n.pace = firstTick
-		n.ringMoved()
-		n.healthSoon()
+		n.ringAsked.send()
+		n.healthAsked.send()
 	}
 	if !full && n.presence.Down() && n.processAppeared() {
 		n.inspect(ctx, true)
@@ -490,12 +406,12 @@ func (n *Node) inspect(ctx context.Context, full bool) {
 			watched = append(watched, n.inst.Table.Process(pid).Path(""))
 		}
 		clear(n.stamps)
-		for _, p := range append(watched, n.migration.runner.Watched()...) {
+		for _, p := range append(watched, n.config.runner.Watched()...) {
 			n.stamps[p] = stamp(p)
 		}
 	}
 	n.mu.Lock()
-	n.ownCert, n.up = n.inst, n.presence.Normal()
+	n.lastInst, n.up = n.inst, n.presence.Normal()
 	n.mu.Unlock()
 	n.prepareHello()
 }
@@ -508,47 +424,6 @@ func (n *Node) changed() bool {
 		}
 	}
 	return n.currentJVM() != n.instJVM
-}
-
-// maxBirths bounds the cache of notBefore, which must have room for the leaves of all stores.
-const maxBirths = 64
-
-// facts returns the installer's facts about a store, stamped with their age. It also caches the leaf's notBefore.
-func (n *Node) facts(s *cassandra.Store) *agentv1.StoreFacts {
-	f := n.installer.Facts(install.Site{Instance: n.inst, Store: s})
-	f.Age = n.age()
-	if len(f.LeafSha256) > 0 {
-		if _, known := n.births[string(f.LeafSha256)]; !known {
-			if c, err := install.Certificate(s); err == nil && c.Leaf != nil {
-				if len(n.births) >= maxBirths {
-					clear(n.births)
-				}
-				n.births[string(f.LeafSha256)] = c.Leaf.NotBefore
-			}
-		}
-	}
-	return f
-}
-
-// age orders facts: those read before a move's report are older than the report's.
-func (n *Node) age() uint64 { return n.folder.Counter()<<32 | uint64(n.outcomes) }
-
-func (n *Node) storesNow() []*cassandra.Store {
-	if n.inst == nil {
-		return nil
-	}
-	return n.inst.Stores
-}
-
-func (n *Node) site(s *cassandra.Store) install.Site { return install.Site{Instance: n.inst, Store: s} }
-
-func (n *Node) factsOf(store string) *agentv1.StoreFacts {
-	for _, f := range n.stores {
-		if f.Store == store {
-			return f
-		}
-	}
-	return &agentv1.StoreFacts{Store: store}
 }
 
 func (n *Node) agentFacts() *agentv1.AgentFacts {
@@ -565,12 +440,12 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 		return n.factsWithoutConfig()
 	}
 	f := n.inst.Facts(!n.presence.Down())
-	f.Migration = n.migrationFacts()
-	f.Migration.Problem = cmp.Or(f.Migration.Problem, n.whyRestartLeavesRing())
+	f.Migration = n.config.migrationFacts()
+	f.Migration.Problem = cmp.Or(f.Migration.Problem, n.config.whyRestartLeavesRing())
 	n.mu.Lock()
 	f.Ring, f.Health, f.Clients, f.Migration.Links = n.ring.view, n.health.facts, n.health.clients, n.health.links
 	f.Migration.Proofs = n.proofFacts()
-	if listing := n.listeners.listing; listing != nil {
+	if listing := n.listed.result; listing != nil {
 		f.PortCertificates = listing.Certificates()
 	}
 	for _, finding := range append(n.selfCheckFindings(), n.health.finding, n.auditFinding) {
@@ -589,7 +464,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	}
 	n.addObservation(f)
 	n.inst.Identify(f)
-	f.Links, f.Reload, f.KeptFiles = n.linkFacts(), n.reloadFacts(), n.keptFiles()
+	f.Links, f.Reload, f.KeptFiles = n.links.linkFacts(), n.reloadFacts(), n.config.keptFiles()
 	f.HasMedusa = medusa.IsInstalled(n.o.Instance.MedusaFile(), os.Getenv("PATH"))
 	if n.folder.Copied() {
 		f.Findings = append(f.Findings, &agentv1.Finding{Code: "copied-state", Severity: "error",
@@ -626,55 +501,6 @@ func (n *Node) sendFacts() {
 	}
 	n.sent = r
 	n.client.Report(&agentv1.Report{Agent: h.Agent, Instance: h.Instance, Stores: h.Stores, Trusts: h.Trusts})
-}
-
-// view gathers what Decide needs.
-func (n *Node) view(s *cassandra.Store) decide.View {
-	f := n.factsOf(s.Name)
-	v := decide.View{Now: n.o.Clock.Now(), Mode: n.mode(), Copied: n.folder.Copied(), Running: !n.presence.Down() && !s.Dormant,
-		Settled: n.presence.Normal() || n.presence.Down(),
-		Last:    n.attempts[s.Name], Unreported: !n.flushBroken && len(n.folder.Reports()) > 0}
-	v.Hold, _ = install.Held(n.o.Config.HoldFile)
-	v.Store = decide.StoreView{Name: s.Name, Manageable: s.Manageable, Blocked: blockedBy(n.inst, s), State: f.State,
-		Generation: f.Generation, Leaf: f.LeafSha256,
-		NotAfter: f.GetNotAfter().AsTime(), NotBefore: n.births[string(f.LeafSha256)], Anchors: f.Anchors,
-		Changed: storeChanged(f), Unsettled: f.State == agentv1.InstallState_INSTALL_STATE_MOVING,
-		Acknowledged: n.folder.Acknowledged(s.Name)}
-	if g := n.targetOf(s.Name).GetSigning(); g != nil && g.Ticket != n.placed {
-		n.placed = ""
-	}
-	v.OrderKeyLost, v.PlacedTicket = n.hasLostOrderKey(s), n.placed
-	v.ClientLost, v.AwaitsCQL = n.hasLostClient(s), n.awaitsCQL(s)
-	v.Store.Password = n.passwordFinding(s.Name)
-	if at, err := n.installer.NextProof(n.site(s)); err == nil {
-		v.NextProof = at
-		if r := n.rest[s.Name]; !at.IsZero() && r.After(at) {
-			v.NextProof = r
-		}
-	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	v.Connected, v.Suspended, v.Skew = n.online.Connected, n.suspended, n.skew.at(read(n.o.Clock))
-	v.Frozen, v.Released = decide.InForce(n.frozenBy, n.nowLocked()), n.released
-	if n.target != nil {
-		for _, a := range n.target.Anchors {
-			v.Anchors = append(v.Anchors, fingerprint(a))
-		}
-		i := slices.IndexFunc(n.target.Stores, func(t *agentv1.StoreTarget) bool { return t.Store == s.Name })
-		if i >= 0 {
-			v.Target = n.target.Stores[i]
-		}
-	}
-	return v
-}
-
-func blockedBy(i *cassandra.Instance, s *cassandra.Store) string {
-	for _, f := range i.Findings {
-		if f.Blocks && (f.Store == "" || f.Store == s.Name) {
-			return f.Message
-		}
-	}
-	return ""
 }
 
 // local returns the source address for probes of neighbours. The node's certificate contains it.

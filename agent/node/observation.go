@@ -20,29 +20,29 @@ const (
 )
 
 // examine observes the running Cassandra. It is part of the health check, so its result needs no report of its own.
-func (n *Node) examine(ctx context.Context, inst *cassandra.Instance) observe.Result {
-	n.mu.Lock()
-	last, up, reloaded := n.observed, n.up, n.health.reloaded
-	n.mu.Unlock()
-	if !n.o.Examine || !up || inst.Product != "" {
+func (hc *healthChecker) examine(ctx context.Context, inst *cassandra.Instance) observe.Result {
+	hc.mu.Lock()
+	last, up, reloaded := hc.observed, hc.up, hc.health.reloaded
+	hc.mu.Unlock()
+	if !hc.o.Examine || !up || inst.Product != "" {
 		return observe.Result{}
 	}
-	if last.Facts != nil && n.o.Clock.Since(n.examined) < examinePause && n.o.Clock.Since(reloaded) > examinePause {
+	if last.Facts != nil && hc.o.Clock.Since(hc.examined) < examinePause && hc.o.Clock.Since(reloaded) > examinePause {
 		return last
 	}
-	n.examined = n.o.Clock.Now()
+	hc.examined = hc.o.Clock.Now()
 	ctx, cancel := context.WithTimeout(ctx, examineFor)
 	defer cancel()
-	target := n.observable(inst)
+	target := hc.observable(inst)
 	var err error
-	if jvm, ok := n.o.Reloader.(reload.RuntimeReader); ok {
+	if jvm, ok := hc.o.Reloader.(reload.RuntimeReader); ok {
 		if target.Runtime, err = jvm.Runtime(ctx); err != nil {
-			n.log.Debug("failed to read the JVM's state over JMX", "error", err)
+			hc.log.Debug("failed to read the JVM's state over JMX", "error", err)
 		}
 	}
-	result, err := target.Examine(ctx, n.now())
+	result, err := target.Examine(ctx, hc.now())
 	if err != nil {
-		n.log.Warn("failed to save what Cassandra's ports accept; will try them again", "error", err)
+		hc.log.Warn("failed to save what Cassandra's ports accept; will try them again", "error", err)
 	}
 	return result
 }
@@ -53,7 +53,7 @@ func (n *Node) addObservation(f *agentv1.InstanceFacts) {
 	defer n.mu.Unlock()
 	if n.observed.Facts != nil && (!f.Running || n.observed.Sockets != observe.Sockets(n.inst)) {
 		n.observed = observe.Result{}
-		n.healthSoon()
+		n.healthAsked.send()
 	}
 	f.Observation = n.observed.Facts
 	if pending := n.observed.RestartPending(n.inst); pending != nil && len(f.Findings) < 99 {
@@ -61,14 +61,14 @@ func (n *Node) addObservation(f *agentv1.InstanceFacts) {
 	}
 }
 
-func (n *Node) observable(inst *cassandra.Instance) observe.Node {
-	target := observe.Node{Instance: inst, File: filepath.Join(n.folder.Dir(), "observed.json"),
+func (hc *healthChecker) observable(inst *cassandra.Instance) observe.Node {
+	target := observe.Node{Instance: inst, File: filepath.Join(hc.folder.Dir(), "observed.json"),
 		Certificate: func(kind agentv1.PortKind) *tls.Certificate {
-			own, _ := n.ownCertificate(inst, kind) // the store's facts report the error
+			own, _ := hc.ownCertificate(inst, kind) // the store's facts report the error
 			return own
 		}}
-	if !n.o.Instance.CQL.Off {
-		target.Login = func(ctx context.Context) (*cql.Conn, error) { return n.openCQL(ctx, inst) }
+	if !hc.o.Instance.CQL.Off {
+		target.Login = func(ctx context.Context) (*cql.Conn, error) { return hc.openCQL(ctx, inst) }
 	}
 	return target
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -19,43 +18,29 @@ import (
 
 // offers caches certificates of other authorities, which this node presents when it probes neighbours. The keys exist
 // only in memory, and the certificates are valid for minutes.
-type offers struct {
-	mu   sync.Mutex
-	held map[string]*tls.Certificate // by authority
-}
+type offers map[string]*tls.Certificate // by authority
 
 // offerLeft is the minimum remaining lifetime of a cached certificate.
 const offerLeft = 2 * time.Minute
 
-func (o *offers) get(authority string, now time.Time) *tls.Certificate {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for a, c := range o.held {
+func (o offers) get(authority string, now time.Time) *tls.Certificate {
+	for a, c := range o {
 		if now.Add(offerLeft).After(c.Leaf.NotAfter) {
-			delete(o.held, a)
+			delete(o, a)
 		}
 	}
-	return o.held[authority]
-}
-
-func (o *offers) keep(authority string, c *tls.Certificate) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.held == nil {
-		o.held = map[string]*tls.Certificate{}
-	}
-	o.held[authority] = c
+	return o[authority]
 }
 
 // offered returns the certificate to present for a task: the node's own, or one from the task's authority.
-func (n *Node) offered(ctx context.Context, inst *cassandra.Instance, t *agentv1.ProofTask) (*tls.Certificate, error) {
+func (pr *prober) offered(ctx context.Context, inst *cassandra.Instance, t *agentv1.ProofTask) (*tls.Certificate, error) {
 	if t.Authority == "" {
-		own, err := n.ownCertificate(inst, t.GetPort().GetKind())
-		if err != nil || own.Leaf == nil || n.now().Before(own.Leaf.NotAfter) {
+		own, err := pr.ownCertificate(inst, t.GetPort().GetKind())
+		if err != nil || own.Leaf == nil || pr.now().Before(own.Leaf.NotAfter) {
 			return own, err
 		}
 		// A port that checks clients refuses an expired certificate, so no node of an expired ring could prove another.
-		if substitute, err := n.askOffer(ctx, t); !fault.HasReason(err, "no-task") {
+		if substitute, err := pr.askOffer(ctx, t); !fault.HasReason(err, "no-task") {
 			return substitute, err
 		}
 		return own, nil // these controllers issue none, and the port may not check clients
@@ -64,19 +49,19 @@ func (n *Node) offered(ctx context.Context, inst *cassandra.Instance, t *agentv1
 	if inst != nil && inst.PeerTrust() != nodeconfig.NoPeerCA { // each port then has its own CA
 		signer += " " + t.GetPort().GetKind().String()
 	}
-	if c := n.offers.get(signer, n.now()); c != nil {
+	if c := pr.offers.get(signer, pr.now()); c != nil {
 		return c, nil
 	}
-	c, err := n.askOffer(ctx, t)
+	c, err := pr.askOffer(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	n.offers.keep(signer, c)
+	pr.offers[signer] = c
 	return c, nil
 }
 
 // askOffer generates a key and requests a certificate for the task.
-func (n *Node) askOffer(ctx context.Context, t *agentv1.ProofTask) (*tls.Certificate, error) {
+func (pr *prober) askOffer(ctx context.Context, t *agentv1.ProofTask) (*tls.Certificate, error) {
 	key, err := algorithm.Generate(algorithm.Default, rand.Reader)
 	if err != nil {
 		return nil, err
@@ -86,7 +71,7 @@ func (n *Node) askOffer(ctx context.Context, t *agentv1.ProofTask) (*tls.Certifi
 		return nil, err
 	}
 	var r *agentv1.IssueProbeResponse
-	if err := n.call(ctx, n.o.ClaimFor, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
+	if err := pr.call(ctx, pr.o.ClaimFor, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
 		r, err = c.IssueProbe(ctx, &agentv1.IssueProbeRequest{Task: t.Task, Csr: csr})
 		return err
 	}); err != nil {
@@ -96,7 +81,7 @@ func (n *Node) askOffer(ctx context.Context, t *agentv1.ProofTask) (*tls.Certifi
 	if err != nil {
 		return nil, err
 	}
-	return offerOf(key, chain, n.now())
+	return offerOf(key, chain, pr.now())
 }
 
 // offerOf combines key and chain. It rejects a certificate that a neighbour would refuse, because each refusal logs an

@@ -14,35 +14,37 @@ const (
 	closeSessionsAgain = 10 * time.Second
 )
 
+type sessionCloser struct{ *shared }
+
 // closeOldSessions closes the CQL connections that the target names, until ctx ends.
-func (n *Node) closeOldSessions(ctx context.Context) {
+func (sc *sessionCloser) closeOldSessions(ctx context.Context) {
 	var tried []string
 	var again <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-n.newTarget:
+		case <-sc.newTarget:
 		case <-again:
 			tried = nil
 		}
 
-		n.mu.Lock()
-		named := n.target.GetOldSessions()
-		n.mu.Unlock()
+		sc.mu.Lock()
+		named := sc.target.GetOldSessions()
+		sc.mu.Unlock()
 
 		if len(named) == 0 {
 			tried, again = nil, nil
 		} else if !slices.Equal(named, tried) {
-			n.closeClients(ctx, named)
-			tried, again = named, n.o.Clock.After(closeSessionsAgain)
+			sc.closeClients(ctx, named)
+			tried, again = named, sc.o.Clock.After(closeSessionsAgain)
 		}
 	}
 }
 
-func (n *Node) closeClients(ctx context.Context, named []string) {
-	if n.o.Cutter == nil {
-		n.log.Error("cannot close the sessions of a replaced password: this agent has no helper that may close connections")
+func (sc *sessionCloser) closeClients(ctx context.Context, named []string) {
+	if sc.o.Cutter == nil {
+		sc.log.Error("cannot close the sessions of a replaced password: this agent has no helper that may close connections")
 		return
 	}
 
@@ -55,10 +57,10 @@ func (n *Node) closeClients(ctx context.Context, named []string) {
 
 	ctx, cancel := context.WithTimeout(ctx, closeSessionsFor)
 	defer cancel()
-	closed, err := n.o.Cutter.CloseClients(ctx, n.o.Instance.Config, clients)
+	closed, err := sc.o.Cutter.CloseClients(ctx, sc.o.Instance.Config, clients)
 	if err != nil {
-		n.log.Error("failed to close the sessions of a replaced password; will retry", "error", err)
+		sc.log.Error("failed to close the sessions of a replaced password; will retry", "error", err)
 	} else if closed > 0 {
-		n.log.Info("closed the sessions of a replaced password", "count", closed)
+		sc.log.Info("closed the sessions of a replaced password", "count", closed)
 	}
 }

@@ -23,48 +23,48 @@ import (
 // minOrderedLife is the least remaining lifetime with which the certificate of another CA is installed.
 const minOrderedLife = 10 * time.Minute
 
-func (n *Node) externalCAFile() externalca.File { return externalca.In(n.folder.Dir()) }
+func (sh *shared) externalCAFile() externalca.File { return externalca.In(sh.folder.Dir()) }
 
 // saveServedRoots keeps the target's roots of other CAs, so that the agent can verify its CQL port without a controller.
-func (n *Node) saveServedRoots() {
-	n.mu.Lock()
-	roots := n.target.GetServedRoots()
-	n.mu.Unlock()
+func (mv *mover) saveServedRoots() {
+	mv.mu.Lock()
+	roots := mv.target.GetServedRoots()
+	mv.mu.Unlock()
 
-	err := n.externalCAFile().AddRoots(roots)
+	err := mv.externalCAFile().AddRoots(roots)
 	if errors.Is(err, externalca.ErrDamaged) {
-		n.log.Error("the keys of open orders are lost; the agent sets their file aside, and orders again", "error", err)
-		err = cmp.Or(n.externalCAFile().SetAside(), n.externalCAFile().AddRoots(roots))
+		mv.log.Error("the keys of open orders are lost; the agent sets their file aside, and orders again", "error", err)
+		err = cmp.Or(mv.externalCAFile().SetAside(), mv.externalCAFile().AddRoots(roots))
 	}
 	if err != nil {
-		n.log.Error("failed to save the roots of the CQL port's CA", "error", err)
+		mv.log.Error("failed to save the roots of the CQL port's CA", "error", err)
 	}
 }
 
 // hasLostClient reports whether the store holds its ordered certificate, but the agent has none to connect to its port.
-func (n *Node) hasLostClient(s *cassandra.Store) bool {
-	served := servedSum(n.targetOf(s.Name))
-	if served == nil || !bytes.Equal(served, n.factsOf(s.Name).LeafSha256) {
+func (mv *mover) hasLostClient(s *cassandra.Store) bool {
+	served := servedSum(mv.targetOf(s.Name))
+	if served == nil || !bytes.Equal(served, mv.factsOf(s.Name).LeafSha256) {
 		return false
 	}
 
-	has, err := n.externalCAFile().HasClient()
+	has, err := mv.externalCAFile().HasClient()
 	return !has && err == nil // saveServedRoots logs the error
 }
 
 // awaitsCQL reports whether another store has yet to be taken over with a certificate of another CA.
-func (n *Node) awaitsCQL(s *cassandra.Store) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+func (mv *mover) awaitsCQL(s *cassandra.Store) bool {
+	mv.mu.Lock()
+	defer mv.mu.Unlock()
 
-	return slices.ContainsFunc(n.target.GetStores(), func(t *agentv1.StoreTarget) bool {
+	return slices.ContainsFunc(mv.target.GetStores(), func(t *agentv1.StoreTarget) bool {
 		return t.Store != s.Name && t.TrustOnly && t.Signing != nil
 	})
 }
 
 // orderedKey returns the key with this SHA-256 from the state folder or the keystore, or nil.
-func (n *Node) orderedKey(s *cassandra.Store, sum []byte) (crypto.Signer, error) {
-	if key, err := n.externalCAFile().Key(sum); key != nil || err != nil {
+func (mv *mover) orderedKey(s *cassandra.Store, sum []byte) (crypto.Signer, error) {
+	if key, err := mv.externalCAFile().Key(sum); key != nil || err != nil {
 		return key, err
 	}
 
@@ -82,29 +82,29 @@ func installedKey(s *cassandra.Store, sum []byte) crypto.Signer {
 }
 
 // hasLostOrderKey reports whether the agent lacks the key of the open order, or of the certificate to install.
-func (n *Node) hasLostOrderKey(s *cassandra.Store) bool {
-	g := n.targetOf(s.Name).GetSigning()
+func (mv *mover) hasLostOrderKey(s *cassandra.Store) bool {
+	g := mv.targetOf(s.Name).GetSigning()
 	sum := g.GetOpenKeySha256()
 	if len(sum) == 0 {
 		chain, err := certificate.ParseChain(g.GetChain())
-		if err != nil || bytes.Equal(fingerprint(chain[0].Raw), n.factsOf(s.Name).LeafSha256) {
+		if err != nil || bytes.Equal(fingerprint(chain[0].Raw), mv.factsOf(s.Name).LeafSha256) {
 			return false
 		}
 		sum = externalca.KeySum(chain[0].PublicKey)
 	}
 
-	key, err := n.orderedKey(s, sum)
+	key, err := mv.orderedKey(s, sum)
 	return key == nil && err == nil
 }
 
 // order sends a request for the target's ticket. It saves the key first.
-func (n *Node) order(ctx context.Context, s *cassandra.Store) error {
-	g := n.targetOf(s.Name).GetSigning()
+func (mv *mover) order(ctx context.Context, s *cassandra.Store) error {
+	g := mv.targetOf(s.Name).GetSigning()
 	if g == nil {
 		return fault.New(fault.Stale, "no-target", "the target went away")
 	}
 
-	key, err := n.externalCAFile().KeyFor(g.Ticket, s.KeyAlgorithm(algorithm.Key(g.KeyAlgorithm)))
+	key, err := mv.externalCAFile().KeyFor(g.Ticket, s.KeyAlgorithm(algorithm.Key(g.KeyAlgorithm)))
 	if err != nil {
 		return err
 	}
@@ -113,12 +113,12 @@ func (n *Node) order(ctx context.Context, s *cassandra.Store) error {
 		return err
 	}
 
-	err = n.call(ctx, n.o.ClaimFor, func(ctx context.Context, c agentv1.AgentServiceClient) error {
+	err = mv.call(ctx, mv.o.ClaimFor, func(ctx context.Context, c agentv1.AgentServiceClient) error {
 		_, err := c.PlaceOrder(ctx, &agentv1.PlaceOrderRequest{Store: s.Name, Ticket: g.Ticket, Csr: csr})
 		return err
 	})
 	if err == nil {
-		n.placed = g.Ticket
+		mv.placed = g.Ticket
 	}
 	return err
 }
@@ -138,7 +138,7 @@ func orderRequest(key crypto.Signer, g *agentv1.Signing) ([]byte, error) {
 
 // useOrdered makes the plan install the target's certificate of another CA. CSM's certificate becomes the agent's client
 // certificate, because no port accepts the other one.
-func (n *Node) useOrdered(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, p *install.Plan) error {
+func (mv *mover) useOrdered(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, p *install.Plan) error {
 	if s.ExternalCA == "" {
 		return fault.New(fault.Refused, "store-shared", "store %s also serves the internode port, so no other CA may sign for it", s.Name).
 			Do("run `csm cluster secure`")
@@ -147,7 +147,7 @@ func (n *Node) useOrdered(ctx context.Context, s *cassandra.Store, t *agentv1.St
 	if err != nil {
 		return err
 	}
-	key, err := n.orderedKey(s, externalca.KeySum(chain[0].PublicKey))
+	key, err := mv.orderedKey(s, externalca.KeySum(chain[0].PublicKey))
 	if err != nil {
 		return err
 	}
@@ -155,8 +155,8 @@ func (n *Node) useOrdered(ctx context.Context, s *cassandra.Store, t *agentv1.St
 		return fault.New(fault.Stale, "order-key-lost", "the key of the ordered certificate is lost").Do("wait: the agent orders again")
 	}
 
-	n.saveServedRoots()
-	if err := n.issue(ctx, s, t, p); err != nil {
+	mv.saveServedRoots()
+	if err := mv.issue(ctx, s, t, p); err != nil {
 		return err
 	}
 	if err := s.ExternalCA.AddClient(p.Key, p.Chain); err != nil {

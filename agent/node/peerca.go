@@ -19,13 +19,13 @@ import (
 )
 
 // anchorsOf returns what a store must trust. A peer store gets the peer CAs of its claim.
-func (n *Node) anchorsOf(s *cassandra.Store) ([]*x509.Certificate, error) {
-	roots, err := n.anchors()
+func (mv *mover) anchorsOf(s *cassandra.Store) ([]*x509.Certificate, error) {
+	roots, err := mv.anchors()
 	if err != nil || s.PeerTrust() == nodeconfig.NoPeerCA {
 		return roots, err
 	}
 
-	peers, err := certificate.ParseAll(n.peerAnchors)
+	peers, err := certificate.ParseAll(mv.peerAnchors)
 	if err != nil {
 		return nil, fmt.Errorf("read the peer CAs: %w", err)
 	}
@@ -43,8 +43,8 @@ func (n *Node) anchorsOf(s *cassandra.Store) ([]*x509.Certificate, error) {
 }
 
 // withdrawnFrom returns the withdrawn roots, and their peer CAs in the store.
-func (n *Node) withdrawnFrom(s *cassandra.Store) [][32]byte {
-	out := n.withdrawn()
+func (mv *mover) withdrawnFrom(s *cassandra.Store) [][32]byte {
+	out := mv.withdrawn()
 	for _, c := range install.Trusted(s) {
 		if root := peerca.RootOf(c); root != nil && slices.Contains(out, [32]byte(root)) {
 			out = append(out, certificate.Fingerprint(c.Raw))
@@ -54,25 +54,25 @@ func (n *Node) withdrawnFrom(s *cassandra.Store) [][32]byte {
 }
 
 // removeUnusedPeerStores follows a finished step of a migration. Nothing renews such a store, and it would bring back a retired CA.
-func (n *Node) removeUnusedPeerStores() {
-	keystore, truststore := n.inst.OrdinaryFiles()
+func (ck *configKeeper) removeUnusedPeerStores() {
+	keystore, truststore := ck.inst.OrdinaryFiles()
 	for t := nodeconfig.AcceptPeerCA; t <= nodeconfig.OnlyPeerCA; t++ {
-		state := filepath.Dir(n.installer.Record(n.site(&cassandra.Store{Name: t.Store()})))
-		if _, err := os.Stat(state); err != nil || t == n.inst.PeerTrust() {
+		state := filepath.Dir(ck.installer.Record(ck.site(&cassandra.Store{Name: t.Store()})))
+		if _, err := os.Stat(state); err != nil || t == ck.inst.PeerTrust() {
 			continue
 		}
 
 		for _, path := range []string{t.File(keystore), t.File(truststore)} {
 			if !filepath.IsAbs(path) {
-				path = filepath.Join(n.inst.WorkDir, path)
+				path = filepath.Join(ck.inst.WorkDir, path)
 			}
 			if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				n.log.Warn("failed to remove an unused store", "error", err)
+				ck.log.Warn("failed to remove an unused store", "error", err)
 				return
 			}
 		}
 		if err := os.RemoveAll(state); err != nil {
-			n.log.Warn("failed to remove the state of an unused store", "error", err)
+			ck.log.Warn("failed to remove the state of an unused store", "error", err)
 		}
 	}
 }

@@ -22,51 +22,51 @@ const (
 )
 
 // peers returns the other members of the last listing, as Cassandra dials them.
-func (n *Node) peers(ctx context.Context, inst *cassandra.Instance) []cassandra.Peer {
+func (sh *shared) peers(ctx context.Context, inst *cassandra.Instance) []cassandra.Peer {
 	if inst.PrefersLocal {
-		n.listLocalPeers(ctx)
+		sh.listLocalPeers(ctx)
 	}
 
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return inst.Peers(n.ring.view, n.localPeers)
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	return inst.Peers(sh.ring.view, sh.localPeers)
 }
 
 // listLocalPeers asks the controllers, because Cassandra shows a peer's listen address only to a login. The last answer stays if they
 // are unreachable.
-func (n *Node) listLocalPeers(ctx context.Context) {
-	if n.client == nil {
+func (sh *shared) listLocalPeers(ctx context.Context) {
+	if sh.client == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, listPeersFor)
 	defer cancel()
 
 	var r *agentv1.ListLocalPeersResponse
-	err := n.client.Call(ctx, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
+	err := sh.client.Call(ctx, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
 		r, err = c.ListLocalPeers(ctx, &agentv1.ListLocalPeersRequest{})
 		return err
 	})
 	if err != nil {
-		n.log.Debug("failed to list the peers of the data centre", "error", err)
+		sh.log.Debug("failed to list the peers of the data centre", "error", err)
 		return
 	}
 
-	n.mu.Lock()
-	n.localPeers = r.Peers
-	n.mu.Unlock()
+	sh.mu.Lock()
+	sh.localPeers = r.Peers
+	sh.mu.Unlock()
 }
 
 // tryPaths connects to each peer, so that a plan can name a closed path before a run needs it. A migration stops nodes on purpose,
 // and has its own gates.
-func (n *Node) tryPaths(ctx context.Context, inst *cassandra.Instance) []cassandra.Finding {
-	n.mu.Lock()
-	view, isMigrating := n.ring.view, n.target.GetMigration() != nil
-	n.mu.Unlock()
-	if isMigrating || n.mode() != agentv1.Mode_MODE_MANAGE {
+func (hc *healthChecker) tryPaths(ctx context.Context, inst *cassandra.Instance) []cassandra.Finding {
+	hc.mu.Lock()
+	view, isMigrating := hc.ring.view, hc.target.GetMigration() != nil
+	hc.mu.Unlock()
+	if isMigrating || hc.mode() != agentv1.Mode_MODE_MANAGE {
 		return nil
 	}
 
-	return closedPaths(reach.Closed(ctx, dialFrom(inst), pathsToTry(inst, view, n.peers(ctx, inst))))
+	return closedPaths(reach.Closed(ctx, dialFrom(inst), pathsToTry(inst, view, hc.peers(ctx, inst))))
 }
 
 // dialFrom connects from the address that a handshake uses.
@@ -80,8 +80,8 @@ func dialFrom(inst *cassandra.Instance) reach.Dial {
 
 // arePeersDown reports whether the ring has other members, and none accepts a connection. Gossip cannot tell, because it also
 // shows a peer as down that refuses this node's TLS.
-func (n *Node) arePeersDown(ctx context.Context, inst *cassandra.Instance) bool {
-	peers := n.peers(ctx, inst)
+func (ck *configKeeper) arePeersDown(ctx context.Context, inst *cassandra.Instance) bool {
+	peers := ck.peers(ctx, inst)
 	for batch := range slices.Chunk(peers, maxParallelDials) {
 		var addresses []string
 		for _, p := range batch {

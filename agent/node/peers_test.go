@@ -48,7 +48,7 @@ func TestAnotherHostAtAPrivateAddressIsNoVerdict(t *testing.T) {
 		"192.0.2.4": {Verdict: agentv1.Verdict_VERDICT_REFUSED, Served: leaf},
 		"127.0.0.1": {Verdict: agentv1.Verdict_VERDICT_WRONG_LEAF, Served: [32]byte{2}},
 	}
-	n := &Node{o: Options{Probe: func(_ context.Context, q probe.Request) probe.Result { return answers[q.Address] }}}
+	n := &prober{shared: sharing(Options{Probe: func(_ context.Context, q probe.Request) probe.Result { return answers[q.Address] }})}
 
 	for addresses, want := range map[string]agentv1.Verdict{
 		"192.0.2.1 192.0.2.2": agentv1.Verdict_VERDICT_UNKNOWN,
@@ -65,7 +65,7 @@ func TestAnotherHostAtAPrivateAddressIsNoVerdict(t *testing.T) {
 }
 
 // twoOnOneAddress returns a node whose ring has a second instance on 127.0.0.1.
-func twoOnOneAddress(t *testing.T) (n *Node, own *cassandra.Instance, other *cassandratest.Node) {
+func twoOnOneAddress(t *testing.T) (n *healthChecker, own *cassandra.Instance, other *cassandratest.Node) {
 	ca := cassandratest.NewCA(t, "ring")
 	start := func() *cassandratest.Node {
 		store := cassandratest.NewStore(t, keystore.PEM)
@@ -74,7 +74,7 @@ func twoOnOneAddress(t *testing.T) (n *Node, own *cassandra.Instance, other *cas
 	}
 	own, other = start().Instance(), start()
 
-	n = &Node{o: Options{Probe: probe.Probe, Clock: clockwork.NewRealClock()}}
+	n = &healthChecker{shared: sharing(Options{Probe: probe.Probe, Clock: clockwork.NewRealClock()})}
 	n.o.Config.Mode, n.ring.view = "manage", &agentv1.RingView{}
 	for _, i := range []*cassandra.Instance{own, other.Instance()} {
 		n.ring.view.Members = append(n.ring.view.Members, &agentv1.RingMember{Address: net.IP{127, 0, 0, 1}, Port: uint32(i.StoragePort), Up: true})

@@ -37,10 +37,10 @@ func preparePod(f *state.Folder, c config.Config, in config.Instance) error {
 	return f.BindPod(uid)
 }
 
-func (n *Node) inPod() bool { return n.o.Config.JoinFor(n.o.Instance).Method == join.Kubernetes }
+func (sh *shared) inPod() bool { return sh.o.Config.JoinFor(sh.o.Instance).Method == join.Kubernetes }
 
 // followsManifest reports whether the node's settings change only with a new pod.
-func (n *Node) followsManifest() bool { return n.inPod() && !n.migration.runner.Site.ManageYAML }
+func (ck *configKeeper) followsManifest() bool { return ck.inPod() && !ck.runner.Site.ManageYAML }
 
 // whyNoManifestOptions says why options in the manifest cannot keep JMX closed, and turn on the hybrid group.
 func whyNoManifestOptions(inst *cassandra.Instance) (noJMX, noHybrid string) {
@@ -54,22 +54,22 @@ func whyNoManifestOptions(inst *cassandra.Instance) (noJMX, noHybrid string) {
 }
 
 // tidyPod removes the stores of earlier passes once Cassandra runs without them. A pod takes no step of a migration, which would do that.
-func (n *Node) tidyPod() {
+func (ck *configKeeper) tidyPod() {
 	switch {
-	case !n.followsManifest():
-	case n.inst == nil:
-	case n.whyHeld() != nil:
-	case !n.presence.Normal(): // the pod may still go back to its earlier manifest
-	case len(n.guard.Lacking()) > 0: // a repaired file may name the earlier stores
-	case nodeconfig.Same(n.inst.Loaded, n.inst.Settings()):
-		n.removeUnusedPeerStores()
+	case !ck.followsManifest():
+	case ck.inst == nil:
+	case ck.whyHeld() != nil:
+	case !ck.presence.Normal(): // the pod may still go back to its earlier manifest
+	case len(ck.guard.Lacking()) > 0: // a repaired file may name the earlier stores
+	case nodeconfig.Same(ck.inst.Loaded, ck.inst.Settings()):
+		ck.removeUnusedPeerStores()
 	}
 }
 
 // whyUncuttable says why the agent can end no connection, or returns nil. A pod has no helper with further rights.
-func (n *Node) whyUncuttable() error {
-	if n.links.uncuttable != nil || !n.inPod() || !n.links.drain.mustReset() {
-		return n.links.uncuttable
+func (lc *linkCloser) whyUncuttable() error {
+	if lc.uncuttable != nil || !lc.inPod() || !lc.drain.mustReset() {
+		return lc.uncuttable
 	}
 	if procfs.Host.Process(os.Getpid()).Status().HasCapability(procfs.CapNetAdmin) {
 		return nil

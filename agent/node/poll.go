@@ -27,9 +27,9 @@ type pollWait struct {
 // reloader returns the Reloader for the installer.
 func (n *Node) reloader() noting {
 	if n.o.Instance.Reload.Polls() {
-		return noting{polled{}, n}
+		return noting{polled{}, n.links}
 	}
-	return noting{n.o.Reloader, n}
+	return noting{n.o.Reloader, n.links}
 }
 
 // awaitsPoll publishes that a store waits for Cassandra's poll. The installer calls it on the main loop when the wait

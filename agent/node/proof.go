@@ -26,11 +26,11 @@ import (
 // neighbour returns a function that asks the controllers to have another node probe this one, and waits for the result.
 // If the prober is silent or inconclusive, it asks for another until the context ends. It returns no proofs and no
 // error if there is no other node.
-func (n *Node) neighbour(claim, store string) install.Neighbour {
+func (mv *mover) neighbour(claim, store string) install.Neighbour {
 	return func(ctx context.Context, leaf [32]byte, ports []cassandra.Port) ([]*agentv1.Proof, error) {
 		var seen error
 		for {
-			proofs, err := n.askOnce(ctx, claim, store, leaf, ports)
+			proofs, err := mv.askOnce(ctx, claim, store, leaf, ports)
 			if err == nil {
 				return proofs, nil
 			}
@@ -41,23 +41,23 @@ func (n *Node) neighbour(claim, store string) install.Neighbour {
 				return nil, err
 			}
 			seen = err
-			n.log.Warn("a neighbour failed to verify this node; asking another one", "store", store, "error", err)
+			mv.log.Warn("a neighbour failed to verify this node; asking another one", "store", store, "error", err)
 			select {
 			case <-ctx.Done():
 				return nil, seen
-			case <-n.o.Clock.After(time.Second):
+			case <-mv.o.Clock.After(time.Second):
 			}
 		}
 	}
 }
 
-func (n *Node) askOnce(ctx context.Context, claim, store string, leaf [32]byte, ports []cassandra.Port) ([]*agentv1.Proof, error) {
+func (mv *mover) askOnce(ctx context.Context, claim, store string, leaf [32]byte, ports []cassandra.Port) ([]*agentv1.Proof, error) {
 	req := &agentv1.RequestProofsRequest{Claim: claim, Store: store, LeafSha256: leaf[:]}
 	for _, p := range ports {
 		req.Ports = append(req.Ports, p.Proto())
 	}
 	var r *agentv1.RequestProofsResponse
-	if err := n.call(ctx, 3*n.o.ClaimFor, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
+	if err := mv.call(ctx, 3*mv.o.ClaimFor, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
 		r, err = c.RequestProofs(ctx, req)
 		return err
 	}); err != nil {
@@ -66,14 +66,14 @@ func (n *Node) askOnce(ctx context.Context, claim, store string, leaf [32]byte, 
 	if len(r.Tasks) == 0 {
 		return nil, nil
 	}
-	n.log.Info("verification requested", "store", store, "prober", r.Prober, "ports", len(ports))
-	defer n.forget(r.Tasks)
-	late := n.o.Clock.NewTimer(proofFor)
+	mv.log.Info("verification requested", "store", store, "prober", r.Prober, "ports", len(ports))
+	defer mv.proofs.forget(r.Tasks)
+	late := mv.o.Clock.NewTimer(proofFor)
 	defer late.Stop()
 	var out []*agentv1.Proof
 	for _, task := range r.Tasks {
 		select {
-		case p := <-n.expect(task):
+		case p := <-mv.proofs.expect(task):
 			out = append(out, p)
 			if v := p.GetVerdict(); v == agentv1.Verdict_VERDICT_UNKNOWN || v == agentv1.Verdict_VERDICT_DOWN ||
 				v == agentv1.Verdict_VERDICT_UNSPECIFIED {
@@ -98,46 +98,53 @@ func notAsked(err error) error {
 		Do("bring back a quorum of controllers (`csm status`); the agent then tries again")
 }
 
+// prober proves the ports of other nodes. It has its own goroutine, so that two nodes that move at the same time can prove each other.
+type prober struct {
+	*shared
+	tasks  *proofTasks
+	offers offers
+}
+
 // probeNeighbours probes other nodes on request, one port at a time.
-func (n *Node) probeNeighbours(ctx context.Context) {
+func (pr *prober) probeNeighbours(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case t := <-n.tasks:
-			p := n.probeNeighbour(ctx, t)
-			err := n.call(ctx, proofFor, func(ctx context.Context, c agentv1.AgentServiceClient) error {
+		case t := <-pr.tasks.queue:
+			p := pr.probeNeighbour(ctx, t)
+			err := pr.call(ctx, proofFor, func(ctx context.Context, c agentv1.AgentServiceClient) error {
 				_, err := c.ReportProof(ctx, &agentv1.ReportProofRequest{Task: t.Task, Proof: p})
 				return err
 			})
-			n.doneTask(t.Task)
-			n.noteNeighbour(&agentv1.Port{Kind: t.GetPort().GetKind(), Address: cmp.Or(t.BroadcastAddress, t.GetPort().GetAddress())})
-			n.log.Info("neighbour probed", "node", t.TargetNode, "port", t.GetPort().GetPort(), "verdict",
+			pr.tasks.done(t.Task)
+			pr.noteNeighbour(&agentv1.Port{Kind: t.GetPort().GetKind(), Address: cmp.Or(t.BroadcastAddress, t.GetPort().GetAddress())})
+			pr.log.Info("neighbour probed", "node", t.TargetNode, "port", t.GetPort().GetPort(), "verdict",
 				p.Verdict.String(), "detail", p.Detail, "error", err)
 		}
 	}
 }
 
-func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv1.Proof {
-	n.mu.Lock()
-	inst, roots, foreign := n.ownCert, n.roots, livesByAnother(n.target)
-	n.mu.Unlock()
-	p := &agentv1.Proof{Port: t.Port, Time: timestamppb.New(n.o.Clock.Now()), Verdict: agentv1.Verdict_VERDICT_UNKNOWN}
-	if id := n.folder.Identity(); id != nil {
+func (pr *prober) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv1.Proof {
+	pr.mu.Lock()
+	inst, roots, foreign := pr.lastInst, pr.target.GetAnchors(), livesByAnother(pr.target)
+	pr.mu.Unlock()
+	p := &agentv1.Proof{Port: t.Port, Time: timestamppb.New(pr.o.Clock.Now()), Verdict: agentv1.Verdict_VERDICT_UNKNOWN}
+	if id := pr.folder.Identity(); id != nil {
 		p.Prober = id.Node
 	}
-	if t.Deadline != nil && n.now().After(t.Deadline.AsTime()) {
+	if t.Deadline != nil && pr.now().After(t.Deadline.AsTime()) {
 		p.Detail = "asked too late"
 		return p
 	}
-	cert, err := n.offered(ctx, inst, t)
+	cert, err := pr.offered(ctx, inst, t)
 	if err != nil {
 		p.Detail = clip.Bytes(err.Error(), 1024)
 		return p
 	}
 	p.Authority = t.Authority
 	q := probe.Request{Kind: t.GetPort().GetKind(), Port: uint16(t.GetPort().GetPort()),
-		Local: local(inst), Certificate: cert, Now: n.now}
+		Local: local(inst), Certificate: cert, Now: pr.now}
 	copy(q.ExpectLeaf[:], t.LeafSha256)
 	q.Roots, _ = certificate.ParseAll(roots)
 	if foreign || inst != nil && inst.PeerTrust() != nodeconfig.NoPeerCA { // the ring may use another CA, so trust what this node's Cassandra trusts
@@ -145,10 +152,10 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 	}
 	var externalRoots []*x509.Certificate
 	if q.Kind == agentv1.PortKind_PORT_KIND_CQL {
-		externalRoots = n.externalCAFile().Roots()
+		externalRoots = pr.externalCAFile().Roots()
 	}
 	q.Roots = append(q.Roots, externalRoots...)
-	r := n.probeAt(ctx, q, addressesOf(t, inst))
+	r := pr.probeAt(ctx, q, addressesOf(t, inst))
 	if knowsIssuer := !foreign && len(externalRoots) > 0; !knowsIssuer && isForClientsToJudge(q, r) {
 		r.Untrusted = ""
 	}
@@ -194,10 +201,10 @@ func addressesOf(t *agentv1.ProofTask, inst *cassandra.Instance) []string {
 
 // probeAt returns the result of the first address that serves the expected leaf, or else that of the first address. Any other
 // result of a later one proves nothing, because a private address may belong to another host here.
-func (n *Node) probeAt(ctx context.Context, q probe.Request, addresses []string) (first probe.Result) {
+func (pr *prober) probeAt(ctx context.Context, q probe.Request, addresses []string) (first probe.Result) {
 	for i, address := range addresses {
 		q.Address = address
-		r := n.probeFromAnyAddress(ctx, q)
+		r := pr.probeFromAnyAddress(ctx, q)
 		if r.Served == q.ExpectLeaf {
 			return r
 		}
@@ -213,15 +220,15 @@ func (n *Node) probeAt(ctx context.Context, q probe.Request, addresses []string)
 	return first
 }
 
-func (n *Node) probeFromAnyAddress(ctx context.Context, q probe.Request) probe.Result {
+func (pr *prober) probeFromAnyAddress(ctx context.Context, q probe.Request) probe.Result {
 	if address, err := netip.ParseAddr(q.Address); err == nil && address.Is4() != q.Local.Is4() {
 		q.Local = netip.Addr{}
 	}
 
-	r := n.o.Probe(ctx, q)
+	r := pr.o.Probe(ctx, q)
 	if r.Verdict == agentv1.Verdict_VERDICT_DOWN && q.Local.IsValid() { // a firewall may reject only this source
 		q.Local = netip.Addr{}
-		return n.o.Probe(ctx, q)
+		return pr.o.Probe(ctx, q)
 	}
 	return r
 }
@@ -248,11 +255,11 @@ func storeFor(inst *cassandra.Instance, kind agentv1.PortKind) *cassandra.Store 
 }
 
 // ownCertificate returns the certificate to present to a neighbour's port. It comes from the store that storeFor picks.
-func (n *Node) ownCertificate(inst *cassandra.Instance, kind agentv1.PortKind) (*tls.Certificate, error) {
+func (sh *shared) ownCertificate(inst *cassandra.Instance, kind agentv1.PortKind) (*tls.Certificate, error) {
 	if inst == nil || len(inst.Stores) == 0 {
 		return nil, fault.New(fault.Unavailable, "no-store", "this node has no certificate to prove with")
 	}
-	c, err := install.ClientCertificate(storeFor(inst, kind), n.now())
+	c, err := install.ClientCertificate(storeFor(inst, kind), sh.now())
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/agent/auditlog"
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/observe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
@@ -20,110 +19,96 @@ const (
 	proofReportEvery, proofReportEach = 10 * time.Minute, 3 * time.Second
 )
 
-// protectionProofs are the attempts on the cluster's protections. They need the agent's login, so the health goroutine makes them.
+// protectionProofs are the attempts on the cluster's protections.
 type protectionProofs struct {
 	schedule observe.Schedule
 	reported time.Time
-	// asked wakes that goroutine.
-	asked chan struct{}
-	own   auditlog.OwnAttempts
-
-	// facts hold while the same sockets listen. Node.mu guards both.
-	facts   *agentv1.ProtectionProofs
-	sockets string
-}
-
-func (p *protectionProofs) wake() {
-	select {
-	case p.asked <- struct{}{}:
-	default:
-	}
 }
 
 // proveProtections makes the attempts that are due, on the ports of any node and on the protections of a secured one.
-func (n *Node) proveProtections(ctx context.Context) {
-	p, required := &n.protections, n.requiredProtections()
-	n.mu.Lock()
-	inst, up, request, last := n.ownCert, n.up, n.target.GetProtection().GetProve(), p.facts
-	pause := max(proofReportEvery, time.Duration(len(n.ring.view.GetMembers()))*proofReportEach)
+func (hc *healthChecker) proveProtections(ctx context.Context) {
+	p, required := &hc.protections, hc.requiredProtections()
+	hc.mu.Lock()
+	inst, up, request, last := hc.lastInst, hc.up, hc.target.GetProtection().GetProve(), hc.proved.result
+	pause := max(proofReportEvery, time.Duration(len(hc.ring.view.GetMembers()))*proofReportEach)
 	if len(required) == 0 || !up {
-		p.facts = nil
+		hc.proved.result = nil
 	}
-	n.mu.Unlock()
-	canTry := n.o.Examine || n.o.Try != nil
+	hc.mu.Unlock()
+	canTry := hc.o.Examine || hc.o.Try != nil
 	if !canTry || inst == nil || inst.Product != "" {
 		return
 	}
 
-	if n.o.Examine {
-		n.listListeners(ctx, inst, up, request)
+	if hc.o.Examine {
+		hc.listListeners(ctx, inst, up, request)
 	}
 	if len(required) == 0 || !up {
 		return
 	}
 
 	sockets := observe.Sockets(inst)
-	if last == nil || sockets != p.sockets {
+	if last == nil || sockets != hc.proved.sockets {
 		p.schedule, last = observe.Schedule{}, nil
 	}
 	asked := request != 0 && request != last.GetProve()
-	n.tryProtections(ctx, inst, p.schedule.Due(required, n.now(), asked))
+	hc.tryProtections(ctx, inst, p.schedule.Due(required, hc.now(), asked))
 
 	proofs := p.schedule.Proofs(required)
 	unchanged := slices.EqualFunc(proofs, last.GetProofs(), func(a, b *agentv1.ProtectionProof) bool {
 		return a.Name == b.Name && a.Result == b.Result
 	})
-	if ctx.Err() != nil || unchanged && !asked && n.o.Clock.Since(p.reported) < pause {
+	if ctx.Err() != nil || unchanged && !asked && hc.o.Clock.Since(p.reported) < pause {
 		return
 	}
 
-	n.mu.Lock()
-	p.facts, p.sockets, p.reported = &agentv1.ProtectionProofs{Prove: request, Proofs: proofs}, sockets, n.o.Clock.Now()
-	n.mu.Unlock()
-	n.poke()
+	hc.mu.Lock()
+	hc.proved.result, hc.proved.sockets, p.reported = &agentv1.ProtectionProofs{Prove: request, Proofs: proofs}, sockets, hc.o.Clock.Now()
+	hc.mu.Unlock()
+	hc.poke()
 }
 
-func (n *Node) tryProtections(ctx context.Context, inst *cassandra.Instance, names []string) {
+func (hc *healthChecker) tryProtections(ctx context.Context, inst *cassandra.Instance, names []string) {
 	if len(names) == 0 {
 		return
 	}
 
-	try := n.o.Try
+	try := hc.o.Try
 	if try == nil {
-		try = n.newRound(ctx, inst).Try
+		try = hc.newRound(ctx, inst).Try
 	}
 
 	for _, name := range names {
-		done := n.protections.own.Begin(name, inst.CQLPort().Address, n.o.Clock.Now)
+		done := hc.ownAttempts.Begin(name, inst.CQLPort().Address, hc.o.Clock.Now)
 		outcome := try(ctx, name)
 		done()
-		n.protections.schedule.Record(name, outcome, n.now())
+		hc.protections.schedule.Record(name, outcome, hc.now())
 	}
 }
 
-func (n *Node) newRound(ctx context.Context, inst *cassandra.Instance) *observe.Round {
-	round := &observe.Round{Node: n.observable(inst)}
-	if jvm, ok := n.o.Reloader.(reload.RuntimeReader); ok {
+func (hc *healthChecker) newRound(ctx context.Context, inst *cassandra.Instance) *observe.Round {
+	round := &observe.Round{Node: hc.observable(inst)}
+	if jvm, ok := hc.o.Reloader.(reload.RuntimeReader); ok {
 		round.ReadRuntime = jvm.Runtime
 	}
-	if jvm, ok := n.o.Reloader.(reload.Auditor); ok {
+	if jvm, ok := hc.o.Reloader.(reload.Auditor); ok {
 		round.ReadAudit = func(ctx context.Context) (cassandra.AuditOptions, error) { return jvm.Audit(ctx, nil, nil) }
 	}
 
-	n.mu.Lock()
-	round.Examined = n.observed
-	n.mu.Unlock()
+	hc.mu.Lock()
+	round.Examined = hc.observed
+	hc.mu.Unlock()
 	if round.Examined.Facts == nil || round.Examined.Sockets != observe.Sockets(inst) {
-		n.examined = time.Time{}
-		round.Examined = n.examine(ctx, inst)
+		hc.examined = time.Time{}
+		round.Examined = hc.examine(ctx, inst)
 	}
 	return round
 }
 
-// proofFacts is never nil, so that the controllers can tell this agent from one that makes no attempts. The caller holds n.mu.
+// proofFacts is never nil, so that the controllers can tell this agent from one that makes no attempts. The caller holds mu.
 func (n *Node) proofFacts() *agentv1.ProtectionProofs {
-	if p := &n.protections; p.facts != nil && n.up && p.sockets == observe.Sockets(n.ownCert) {
-		return p.facts
+	if p := n.proved; p.result != nil && n.up && p.sockets == observe.Sockets(n.lastInst) {
+		return p.result
 	}
 	return &agentv1.ProtectionProofs{}
 }

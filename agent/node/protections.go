@@ -24,32 +24,32 @@ const (
 )
 
 // protectionFacts says which of the protections that not every node can have are on, and why CSM cannot turn one on.
-func (n *Node) protectionFacts() *agentv1.DoorFacts {
-	inst := n.inst
+func (ck *configKeeper) protectionFacts() *agentv1.DoorFacts {
+	inst := ck.inst
 	if inst == nil {
 		return nil
 	}
 
-	runner := n.migration.runner
+	runner := ck.runner
 	f := &agentv1.DoorFacts{JmxNeedsNoLine: runner.NeedsNoJMXLine(), HasOutboundKeystore: inst.HasOutboundKeystore()}
 	f.Keystore, f.Truststore = inst.OrdinaryFiles()
 	f.Overrides, f.OwnAuditRetention = runner.Overrides(), new(inst.AuditOptions.OtherRetention)
-	f.Medusa = n.medusaFacts(inst)
+	f.Medusa = ck.medusaFacts(inst)
 	f.StoragePort = uint32(inst.StoragePort)
-	f.StartSeconds = n.migration.startOf(inst.Process)
-	leaf := n.leafForSeedServices(inst)
-	n.mu.Lock()
-	f.Listeners = n.listenerFacts(inst)
-	f.InternodeGroup, f.CqlGroup = n.observed.Groups()
-	f.JmxClients = slices.Sorted(maps.Keys(n.jmxClients))
-	f.HostNames = hostNameFacts(n.checks.reverse.addTo(inst), inst.UnknownSeedProvider, leaf)
+	f.StartSeconds = ck.startOf(inst.Process)
+	leaf := ck.leafForSeedServices(inst)
+	ck.mu.Lock()
+	f.Listeners = ck.listenerFacts(inst)
+	f.InternodeGroup, f.CqlGroup = ck.observed.Groups()
+	f.JmxClients = slices.Sorted(maps.Keys(ck.jmxClients))
+	f.HostNames = hostNameFacts(ck.checked.reverse.addTo(inst), inst.UnknownSeedProvider, leaf)
 	if inst.Datacenter == "" { // otherwise the controllers count, and no change of the ring costs a report of each node
-		f.DatacenterMembers = uint32(n.checks.membersHere)
+		f.DatacenterMembers = uint32(ck.checked.membersHere)
 	}
-	n.mu.Unlock()
+	ck.mu.Unlock()
 
-	noJMX, noHybrid := n.whyNoScriptLines(f.JmxNeedsNoLine)
-	if n.followsManifest() {
+	noJMX, noHybrid := ck.whyNoScriptLines(f.JmxNeedsNoLine)
+	if ck.followsManifest() {
 		f.FollowsManifest, f.JmxNeedsNoLine = true, false
 		noJMX, noHybrid = whyNoManifestOptions(inst)
 	}
@@ -60,7 +60,7 @@ func (n *Node) protectionFacts() *agentv1.DoorFacts {
 		{Name: nodeconfig.JMXClosed, Closed: inst.JMX.IsClosed(), Obstacle: cmp.Or(inst.WhyNotLocal(), noJMX)},
 		{Name: nodeconfig.PostQuantum, Obstacle: cmp.Or(inst.Launch.NoHybrid, noHybrid),
 			Closed: nodeconfig.ResistsQuantum(f.InternodeGroup) && nodeconfig.ResistsQuantum(f.CqlGroup)},
-		{Name: nodeconfig.JMXLogin, Obstacle: n.whyNoJMXLogin()},
+		{Name: nodeconfig.JMXLogin, Obstacle: ck.whyNoJMXLogin()},
 		{Name: nodeconfig.RestorePort, Obstacle: whyNoRestorePort(inst)},
 		{Name: nodeconfig.Endpoints}, // tells the controllers that this agent tries endpoints and jmx-login
 	}
@@ -71,10 +71,10 @@ func (n *Node) protectionFacts() *agentv1.DoorFacts {
 }
 
 // whyNoScriptLines says why CSM's lines in cassandra-env.sh cannot close JMX, and turn on the hybrid group.
-func (n *Node) whyNoScriptLines(jmxNeedsNoLine bool) (noJMX, noHybrid string) {
-	runner := n.migration.runner
+func (ck *configKeeper) whyNoScriptLines(jmxNeedsNoLine bool) (noJMX, noHybrid string) {
+	runner := ck.runner
 
-	noEdit := n.inst.Launch.NoScript
+	noEdit := ck.inst.Launch.NoScript
 	if !runner.Site.ManageYAML {
 		noEdit = "the agent may not edit cassandra-env.sh"
 	}
@@ -86,7 +86,7 @@ func (n *Node) whyNoScriptLines(jmxNeedsNoLine bool) (noJMX, noHybrid string) {
 	if !jmxNeedsNoLine {
 		noJMX = cmp.Or(noEdit, runner.WhyNoEnvEdit())
 	}
-	return cmp.Or(n.whyNeedsRemoteJMX(), noJMX), cmp.Or(n.whyNoBoringSSL(), noEdit, runner.WhyNoEnvEdit())
+	return cmp.Or(ck.whyNeedsRemoteJMX(), noJMX), cmp.Or(ck.whyNoBoringSSL(), noEdit, runner.WhyNoEnvEdit())
 }
 
 // libraryCheck is what the memory map of a Cassandra process showed.
@@ -96,11 +96,11 @@ type libraryCheck struct {
 }
 
 // whyNoBoringSSL reads the map rarely, because it has a line for each mapped SSTable. A starting process may still load the library.
-func (n *Node) whyNoBoringSSL() string {
-	last, process := &n.migration.library, n.inst.Process
+func (ck *configKeeper) whyNoBoringSSL() string {
+	last, process := &ck.library, ck.inst.Process
 	wasLoaded := last.inst != nil && last.inst.Process.ID == process.ID && last.problem == ""
-	if !wasLoaded && last.inst != n.inst {
-		*last = libraryCheck{n.inst, n.migration.runner.Site.Read.WhyNoBoringSSL(process.PID)}
+	if !wasLoaded && last.inst != ck.inst {
+		*last = libraryCheck{ck.inst, ck.runner.Site.Read.WhyNoBoringSSL(process.PID)}
 	}
 	return last.problem
 }
@@ -122,47 +122,46 @@ func whyNoRestorePort(inst *cassandra.Instance) string {
 	return ""
 }
 
-func (n *Node) whyNeedsRemoteJMX() string {
-	if n.inst.JMX.IsClosed() || slices.Contains([]string{"", "localhost", "127.0.0.1", "::1"}, n.o.Instance.JMX.Host) {
+func (ck *configKeeper) whyNeedsRemoteJMX() string {
+	if ck.inst.JMX.IsClosed() || slices.Contains([]string{"", "localhost", "127.0.0.1", "::1"}, ck.o.Instance.JMX.Host) {
 		return ""
 	}
 	return "remove jmx.host from agent.yaml, so that the agent uses loopback"
 }
 
 // watchJMX has its own loop, because the health checks of a node that is not secured yet are an hour apart.
-func (n *Node) watchJMX(ctx context.Context) {
-	ticker := n.o.Clock.NewTicker(jmxClientsEvery)
+func (jk *jmxKeeper) watchJMX(ctx context.Context) {
+	ticker := jk.o.Clock.NewTicker(jmxClientsEvery)
 	defer ticker.Stop()
 
-	logins := jmxLogins{Node: n, file: n.o.Instance.JMXLoginFile()}
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.Chan():
-			n.noteJMXClients()
-			logins.keep(ctx)
+			jk.noteJMXClients()
+			jk.keep(ctx)
 		}
 	}
 }
 
 // noteJMXClients notes who would lose JMX if it listened only on loopback. It leaves out the node's own address, to which RMI
 // also sends the clients of 127.0.0.1.
-func (n *Node) noteJMXClients() {
-	n.mu.Lock()
-	inst, seen := n.ownCert, map[string]time.Time{}
-	maps.Copy(seen, n.jmxClients)
-	n.mu.Unlock()
+func (jk *jmxKeeper) noteJMXClients() {
+	jk.mu.Lock()
+	inst, seen := jk.lastInst, map[string]time.Time{}
+	maps.Copy(seen, jk.jmxClients)
+	jk.mu.Unlock()
 	if inst == nil {
 		return
 	}
 
-	now, before := n.o.Clock.Now(), len(seen)
+	now, before := jk.o.Clock.Now(), len(seen)
 	maps.DeleteFunc(seen, func(_ string, last time.Time) bool { return inst.JMX.IsClosed() || now.Sub(last) > jmxClientsFor })
 	if inst.JMX.Remote && !inst.JMX.Login {
-		all, err := n.links.table.Links(links.Port{Number: inst.JMX.Port})
+		all, err := jk.linkTable.Links(links.Port{Number: inst.JMX.Port})
 		if err != nil {
-			n.log.Debug("failed to list the clients of JMX", "error", err)
+			jk.log.Debug("failed to list the clients of JMX", "error", err)
 		}
 		for _, l := range all {
 			client := l.Peer().String()
@@ -172,11 +171,11 @@ func (n *Node) noteJMXClients() {
 		}
 	}
 
-	n.mu.Lock()
-	n.jmxClients = seen
-	n.mu.Unlock()
+	jk.mu.Lock()
+	jk.jmxClients = seen
+	jk.mu.Unlock()
 	if len(seen) != before {
-		n.poke()
+		jk.poke()
 	}
 }
 

@@ -9,25 +9,25 @@ import (
 )
 
 // RelayTask implements connection.Handler.
-func (n *Node) RelayTask(t *agentv1.RelayTask) { n.relay.Ask(t.Task) }
+func (st *streamHandler) RelayTask(t *agentv1.RelayTask) { st.relay.Ask(t.Task) }
 
 // relayPort returns the node's CQL port if the agent may relay to it. A freeze does not forbid that: the controllers then only read.
-func (n *Node) relayPort() (port netip.AddrPort, err error) {
-	n.mu.Lock()
-	inst, isAsked, isSuspended := n.ownCert, n.target.GetMigration().GetRelay(), n.suspended != ""
-	n.mu.Unlock()
+func (sh *shared) relayPort() (port netip.AddrPort, err error) {
+	sh.mu.Lock()
+	inst, isAsked, isSuspended := sh.lastInst, sh.target.GetMigration().GetRelay(), sh.suspended != ""
+	sh.mu.Unlock()
 
 	var why string
-	switch _, isHeld := install.Held(n.o.Config.HoldFile); {
+	switch _, isHeld := install.Held(sh.o.Config.HoldFile); {
 	case !isAsked:
 		why = "no migration needs its relay"
 	case isSuspended:
 		why = "it is suspended"
-	case n.mode() != agentv1.Mode_MODE_MANAGE:
+	case sh.mode() != agentv1.Mode_MODE_MANAGE:
 		why = "it is not in mode manage"
 	case isHeld:
 		why = "its HOLD file stops all changes"
-	case n.o.Instance.CQL.Off:
+	case sh.o.Instance.CQL.Off:
 		why = "cql.off is set in agent.yaml"
 	case inst == nil:
 		why = "it cannot read cassandra.yaml"

@@ -15,19 +15,19 @@ func TestTheAgentRelaysOnlyToItsOwnPortAndOnlyWhileItMay(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for want, change := range map[string]func(*Node){
-		"":                   func(*Node) {},
-		"no migration needs": func(n *Node) { n.target.Migration.Relay = false },
-		"its relay":          func(n *Node) { n.target = nil },
-		"suspended":          func(n *Node) { n.suspended = "test" },
-		"not in mode manage": func(n *Node) { n.o.Mode = func() agentv1.Mode { return agentv1.Mode_MODE_STAGE } },
-		"HOLD":               func(n *Node) { n.o.Config.HoldFile = hold },
-		"cql.off":            func(n *Node) { n.o.Instance.CQL.Off = true },
-		"cassandra.yaml":     func(n *Node) { n.ownCert = nil },
+	for want, change := range map[string]func(*shared){
+		"":                   func(*shared) {},
+		"no migration needs": func(n *shared) { n.target.Migration.Relay = false },
+		"its relay":          func(n *shared) { n.target = nil },
+		"suspended":          func(n *shared) { n.suspended = "test" },
+		"not in mode manage": func(n *shared) { n.o.Mode = func() agentv1.Mode { return agentv1.Mode_MODE_STAGE } },
+		"HOLD":               func(n *shared) { n.o.Config.HoldFile = hold },
+		"cql.off":            func(n *shared) { n.o.Instance.CQL.Off = true },
+		"cassandra.yaml":     func(n *shared) { n.lastInst = nil },
 	} {
 		a := newAsked(t, passwords(), "PasswordAuthenticator")
-		a.o.Config.Mode, a.ownCert, a.target = "manage", a.inst, &agentv1.Target{Migration: &agentv1.MigrationTarget{Relay: true}}
-		change(a.Node)
+		a.o.Config.Mode, a.lastInst, a.target = "manage", a.inst, &agentv1.Target{Migration: &agentv1.MigrationTarget{Relay: true}}
+		change(a.shared)
 
 		port, err := a.relayPort()
 		if want == "" && port.String() != a.server.Address() {

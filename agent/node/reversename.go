@@ -61,21 +61,21 @@ func (r reverseName) clientNames(inst *cassandra.Instance) []cassandra.HostName 
 }
 
 // lookUpReverseName runs on the health goroutine, because many networks never answer such a lookup.
-func (n *Node) lookUpReverseName(ctx context.Context, inst *cassandra.Instance, ring selfcheck.Report) {
-	r := n.checks.reverse
+func (hc *healthChecker) lookUpReverseName(ctx context.Context, inst *cassandra.Instance, ring selfcheck.Report) {
+	r := hc.checked.reverse
 	hasMoved := r.address != inst.Broadcast || !slices.Equal(r.clients, clientAddresses(inst))
-	if hasMoved || n.o.Clock.Since(r.resolved) > reverseValidFor {
+	if hasMoved || hc.o.Clock.Since(r.resolved) > reverseValidFor {
 		r = resolveReverseNames(ctx, inst)
-		r.resolved = n.o.Clock.Now()
+		r.resolved = hc.o.Clock.Now()
 	}
 
 	ownPort := ring.Result(selfcheck.OwnPort)
-	couldWork := inst.Broadcast == inst.Listen || slices.Contains(n.checks.history.Worked, selfcheck.OwnPort)
+	couldWork := inst.Broadcast == inst.Listen || slices.Contains(hc.checks.history.Worked, selfcheck.OwnPort)
 	r.isSuspect = ownPort.Failure != "" && !ownPort.Untried && couldWork
 
-	n.mu.Lock()
-	n.checks.reverse = r
-	n.mu.Unlock()
+	hc.mu.Lock()
+	hc.checked.reverse = r
+	hc.mu.Unlock()
 }
 
 // confirmedNameOf returns "" unless the name resolves to the address again, as java.net.InetAddress demands.

@@ -31,45 +31,46 @@ const (
 	relistAfter = 5 * time.Second
 )
 
-// ring is Cassandra's view of its ring. Background goroutines write it and the main loop reads it.
+// ring is Cassandra's view of its ring.
 type ring struct {
 	view *agentv1.RingView
 	// took is how long the listing took.
 	took time.Duration
 	// failed is when a listing last failed.
 	failed time.Time
-	soon   chan struct{}
 }
 
+type ringWatcher struct{ *shared }
+
 // watchRing lists the ring periodically until ctx ends.
-func (n *Node) watchRing(ctx context.Context) {
-	if _, ok := n.o.Reloader.(reload.Lister); !ok {
+func (rw *ringWatcher) watchRing(ctx context.Context) {
+	if _, ok := rw.o.Reloader.(reload.Lister); !ok {
 		return
 	}
 	for unsettled := 0; ; {
 		wait := ringEvery
-		n.mu.Lock()
-		if settled(n.ring.view) && !n.jvm.failed {
+		rw.mu.Lock()
+		if settled(rw.ring.view) && !rw.jvm.failed {
 			unsettled = 0
 		} else {
 			wait, unsettled = backoff.Policy{First: ringAgain, Max: ringEvery}.Pause(unsettled), unsettled+1
 		}
-		n.mu.Unlock()
-		timer := n.o.Clock.NewTimer(time.Duration(float64(wait) * (0.9 + 0.2*n.o.Jitter())))
+		rw.mu.Unlock()
+		timer := rw.o.Clock.NewTimer(time.Duration(float64(wait) * (0.9 + 0.2*rw.o.Jitter())))
 		select {
 		case <-ctx.Done():
 			timer.Stop()
 			return
 		case <-timer.Chan():
-		case <-n.ring.soon:
+		case <-rw.ringAsked:
 			timer.Stop()
 			select {
 			case <-ctx.Done():
 				return
-			case <-n.o.Clock.After(time.Duration(float64(ringSoon) * (0.5 + n.o.Jitter()))):
+			case <-rw.o.Clock.After(time.Duration(float64(ringSoon) * (0.5 + rw.o.Jitter()))):
 			}
 		}
-		n.listRing(ctx)
+		rw.listRing(ctx)
 	}
 }
 
@@ -83,36 +84,28 @@ func settled(v *agentv1.RingView) bool {
 	return v.GetError() == ""
 }
 
-// ringMoved schedules a listing soon, because Cassandra started or stopped.
-func (n *Node) ringMoved() {
-	select {
-	case n.ring.soon <- struct{}{}:
-	default:
-	}
-}
-
 // noteNeighbour schedules a listing if the last one lacks a neighbour's address. A pod has a new one after each restart.
-func (n *Node) noteNeighbour(port *agentv1.Port) {
+func (pr *prober) noteNeighbour(port *agentv1.Port) {
 	address, err := netip.ParseAddr(port.GetAddress())
-	if err == nil && port.GetKind() == agentv1.PortKind_PORT_KIND_INTERNODE && !slices.Contains(n.memberAddresses(), address) {
-		n.ringMoved()
+	if err == nil && port.GetKind() == agentv1.PortKind_PORT_KIND_INTERNODE && !slices.Contains(pr.memberAddresses(), address) {
+		pr.ringAsked.send()
 	}
 }
 
 // listRing lists the ring once, if Cassandra runs. While Cassandra is down the last view stays: its host ID is still
 // valid, and the controllers use the other nodes' views for the rest.
-func (n *Node) listRing(ctx context.Context) {
-	l, ok := n.o.Reloader.(reload.Lister)
-	n.mu.Lock()
-	up := n.up
-	n.mu.Unlock()
+func (sh *shared) listRing(ctx context.Context) {
+	l, ok := sh.o.Reloader.(reload.Lister)
+	sh.mu.Lock()
+	up := sh.up
+	sh.mu.Unlock()
 	if !ok || !up {
 		return
 	}
-	n.askJVM(ctx)
-	began := n.o.Clock.Now()
+	sh.askJVM(ctx)
+	began := sh.o.Clock.Now()
 	out, err := l.Ring(ctx)
-	took := n.o.Clock.Since(began)
+	took := sh.o.Clock.Since(began)
 	var v *agentv1.RingView
 	if err == nil {
 		v, err = cassandra.ParseRing(out)
@@ -121,28 +114,28 @@ func (n *Node) listRing(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		n.log.Warn("failed to list the ring", "error", err)
+		sh.log.Warn("failed to list the ring", "error", err)
 		v = &agentv1.RingView{Source: "nodetool", Error: clip.Bytes(fault.From(err).Error(), 512)}
 	}
-	n.mu.Lock()
+	sh.mu.Lock()
 	if err != nil {
-		n.ring.failed = n.o.Clock.Now()
+		sh.ring.failed = sh.o.Clock.Now()
 	}
-	same := proto.Equal(n.ring.view, v)
-	if n.ring.took = took; !same { // an unchanged view keeps its identity, so reports can leave it out
-		n.ring.view = v
+	same := proto.Equal(sh.ring.view, v)
+	if sh.ring.took = took; !same { // an unchanged view keeps its identity, so reports can leave it out
+		sh.ring.view = v
 	}
-	n.mu.Unlock()
+	sh.mu.Unlock()
 	if !same {
-		n.poke()
+		sh.poke()
 	}
 }
 
 // memberAddresses returns the addresses from the last listing of the ring.
-func (n *Node) memberAddresses() (out []netip.Addr) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for _, m := range n.ring.view.GetMembers() {
+func (sh *shared) memberAddresses() (out []netip.Addr) {
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	for _, m := range sh.ring.view.GetMembers() {
 		if a, ok := netip.AddrFromSlice(m.Address); ok {
 			out = append(out, a.Unmap())
 		}
@@ -151,13 +144,13 @@ func (n *Node) memberAddresses() (out []netip.Addr) {
 }
 
 // datacenter returns the node's data centre, or "" while it is unknown.
-func (n *Node) datacenter() string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.ownCert == nil {
+func (sh *shared) datacenter() string {
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	if sh.lastInst == nil {
 		return ""
 	}
-	return cmp.Or(n.ownCert.Member(n.ring.view).GetDatacenter(), n.ownCert.Datacenter)
+	return cmp.Or(sh.lastInst.Member(sh.ring.view).GetDatacenter(), sh.lastInst.Datacenter)
 }
 
 // own returns the agent's region. It is empty until the agent has learnt the controllers' regions.

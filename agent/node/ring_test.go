@@ -3,8 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"io"
-	"log/slog"
 	"testing"
 	"time"
 
@@ -43,8 +41,8 @@ func listsAgainSoon(t *testing.T, v *agentv1.RingView) {
 	t.Helper()
 	l := &lister{err: errors.New("nodetool did not end"), asked: make(chan struct{})}
 	clock := clockwork.NewFakeClock()
-	n := &Node{log: slog.New(slog.NewTextHandler(io.Discard, nil)), o: Options{Clock: clock, Reloader: l, Jitter: jitter}, up: true}
-	n.ring.soon, n.wake, n.ring.view = make(chan struct{}, 1), make(chan struct{}, 1), v
+	n := &ringWatcher{sharing(Options{Clock: clock, Reloader: l, Jitter: jitter})}
+	n.up, n.ring.view = true, v
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	ended := make(chan struct{})
 	go func() { n.watchRing(ctx); close(ended) }()

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -33,18 +32,19 @@ const (
 	workedFile = "checks-passed"
 )
 
-// selfChecks show whether Cassandra does its job. They need the agent's login, so the health goroutine makes them.
+// selfChecks show whether Cassandra does its job.
 type selfChecks struct {
 	history    selfcheck.History
 	due, ended time.Time
 	// inRow counts the checks that have followed each other closely.
 	inRow       int
 	datacenters map[netip.AddrPort]string
-	asked       atomic.Bool
 	// schema is the version that the node had at the last check.
 	schema string
+}
 
-	// Node.mu guards these.
+// selfCheckResult is the result of the last self-check.
+type selfCheckResult struct {
 	report   selfcheck.Report
 	findings []cassandra.Finding
 	// membersHere is the size of the node's data centre, or 0.
@@ -63,60 +63,60 @@ func (c *selfChecks) noteStart(now time.Time) {
 	c.inRow++
 }
 
-func (n *Node) workedPath() string { return filepath.Join(n.folder.Dir(), workedFile) }
+func (hc *healthChecker) workedPath() string { return filepath.Join(hc.folder.Dir(), workedFile) }
 
-func (n *Node) openSelfChecks() {
-	n.checks.due = n.o.Clock.Now().Add(healthFirst / 2) // before the first health check, for which a plan waits
+func (hc *healthChecker) openSelfChecks() {
+	hc.checks.due = hc.o.Clock.Now().Add(healthFirst / 2) // before the first health check, for which a plan waits
 
-	data, err := os.ReadFile(n.workedPath())
+	data, err := os.ReadFile(hc.workedPath())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		n.log.Warn("failed to read which self-checks have passed", "error", err)
+		hc.log.Warn("failed to read which self-checks have passed", "error", err)
 	}
-	n.checks.history.Worked = strings.FieldsFunc(string(data), func(r rune) bool { return r == '\n' })
+	hc.checks.history.Worked = strings.FieldsFunc(string(data), func(r rune) bool { return r == '\n' })
 }
 
-// askSelfCheck asks for a self-check soon. Any goroutine may call it.
-func (n *Node) askSelfCheck() {
-	n.checks.asked.Store(true)
-	n.protections.wake()
+// askSelfCheck asks for a self-check soon.
+func (sh *shared) askSelfCheck() {
+	sh.isSelfCheckAsked.Store(true)
+	sh.proofsAsked.send()
 }
 
 // selfCheckDue fires when the next self-check is due. It is nil if the agent makes none.
-func (n *Node) selfCheckDue() <-chan time.Time {
-	if !n.o.Examine {
+func (hc *healthChecker) selfCheckDue() <-chan time.Time {
+	if !hc.o.Examine {
 		return nil
 	}
-	return n.o.Clock.After(n.o.Clock.Until(n.checks.due))
+	return hc.o.Clock.After(hc.o.Clock.Until(hc.checks.due))
 }
 
 // checkSelf makes a self-check if one is due or was asked for.
-func (n *Node) checkSelf(ctx context.Context) {
-	c := &n.checks
-	if !n.o.Examine {
+func (hc *healthChecker) checkSelf(ctx context.Context) {
+	c := &hc.checks
+	if !hc.o.Examine {
 		return
 	}
 
-	n.mu.Lock()
-	inst, up := n.ownCert, n.up
-	pause := max(selfCheckEvery, time.Duration(len(n.ring.view.GetMembers()))*selfCheckEach)
-	n.mu.Unlock()
+	hc.mu.Lock()
+	inst, up := hc.lastInst, hc.up
+	pause := max(selfCheckEvery, time.Duration(len(hc.ring.view.GetMembers()))*selfCheckEach)
+	hc.mu.Unlock()
 
 	isCheckable := inst != nil && inst.Product == ""
-	hasRestarted := isCheckable && up && !c.ended.IsZero() && inst.Process.ID != c.report.Process
-	isWanted := (c.asked.Load() || hasRestarted) && c.hasRested(n.o.Clock.Now())
-	if !isWanted && n.o.Clock.Now().Before(c.due) {
+	hasRestarted := isCheckable && up && !c.ended.IsZero() && inst.Process.ID != hc.checked.report.Process
+	isWanted := (hc.isSelfCheckAsked.Load() || hasRestarted) && c.hasRested(hc.o.Clock.Now())
+	if !isWanted && hc.o.Clock.Now().Before(c.due) {
 		return
 	}
-	c.asked.Store(false)
-	c.noteStart(n.o.Clock.Now())
+	hc.isSelfCheckAsked.Store(false)
+	c.noteStart(hc.o.Clock.Now())
 
 	var report selfcheck.Report
 	var findings, closed []cassandra.Finding
 	if isCheckable {
-		report, findings = n.runSelfCheck(ctx, inst, up)
+		report, findings = hc.runSelfCheck(ctx, inst, up)
 	}
 	if isCheckable && up {
-		closed = n.tryPaths(ctx, inst)
+		closed = hc.tryPaths(ctx, inst)
 	}
 	if ctx.Err() != nil {
 		return
@@ -127,43 +127,43 @@ func (n *Node) checkSelf(ctx context.Context) {
 	if hasFailed || len(closed) > 0 {
 		pause = max(pause/4, selfcheck.LostAfter)
 	}
-	c.ended = n.o.Clock.Now()
-	c.due = c.ended.Add(pause + time.Duration(n.o.Jitter()*float64(pause)/10))
+	c.ended = hc.o.Clock.Now()
+	c.due = c.ended.Add(pause + time.Duration(hc.o.Jitter()*float64(pause)/10))
 
-	n.mu.Lock()
-	c.report, c.findings = report, append(findings, closed...)
-	n.mu.Unlock()
-	n.poke()
+	hc.mu.Lock()
+	hc.checked.report, hc.checked.findings = report, append(findings, closed...)
+	hc.mu.Unlock()
+	hc.poke()
 }
 
-func (n *Node) runSelfCheck(ctx context.Context, inst *cassandra.Instance, up bool) (selfcheck.Report, []cassandra.Finding) {
-	report := selfcheck.Report{Time: n.now()}
+func (hc *healthChecker) runSelfCheck(ctx context.Context, inst *cassandra.Instance, up bool) (selfcheck.Report, []cassandra.Finding) {
+	report := selfcheck.Report{Time: hc.now()}
 	if up {
-		queries, clients := n.tryQueries(ctx, inst) // first, because it learns the data centres
+		queries, clients := hc.tryQueries(ctx, inst) // first, because it learns the data centres
 		report.Process, report.Clients = inst.Process.ID, clients
-		report.Results = append(n.tryRing(ctx, inst), queries...)
+		report.Results = append(hc.tryRing(ctx, inst), queries...)
 	}
 
-	n.lookUpReverseName(ctx, inst, report)
-	report.Results = append(n.tryHostNames(ctx, inst), report.Results...)
+	hc.lookUpReverseName(ctx, inst, report)
+	report.Results = append(hc.tryHostNames(ctx, inst), report.Results...)
 	findings := hostNameFindings(inst, report)
 	if !up {
 		return report, findings
 	}
 
-	history := &n.checks.history
+	history := &hc.checks.history
 	before := history.Worked
 	findings = append(findings, history.Add(report)...)
 	if !slices.Equal(before, history.Worked) {
-		if err := atomicfile.Replace(n.workedPath(), []byte(strings.Join(history.Worked, "\n")), 0o600); err != nil {
-			n.log.Warn("failed to save which self-checks have passed", "error", err)
+		if err := atomicfile.Replace(hc.workedPath(), []byte(strings.Join(history.Worked, "\n")), 0o600); err != nil {
+			hc.log.Warn("failed to save which self-checks have passed", "error", err)
 		}
 	}
 	return report, findings
 }
 
-func (n *Node) tryRing(ctx context.Context, inst *cassandra.Instance) []selfcheck.Result {
-	jvm, ok := n.o.Reloader.(reload.SchemaReader)
+func (hc *healthChecker) tryRing(ctx context.Context, inst *cassandra.Instance) []selfcheck.Result {
+	jvm, ok := hc.o.Reloader.(reload.SchemaReader)
 	if !ok {
 		return nil
 	}
@@ -178,31 +178,31 @@ func (n *Node) tryRing(ctx context.Context, inst *cassandra.Instance) []selfchec
 	}
 
 	own := netip.AddrPortFrom(inst.Broadcast, inst.StoragePort)
-	n.noteSchema(cmp.Or(versions[own], versions[netip.AddrPortFrom(own.Addr(), 0)]))
-	return selfcheck.Ring{Versions: versions, Own: own, Datacenters: n.peerDatacenters(inst)}.Results()
+	hc.noteSchema(cmp.Or(versions[own], versions[netip.AddrPortFrom(own.Addr(), 0)]))
+	return selfcheck.Ring{Versions: versions, Own: own, Datacenters: hc.peerDatacenters(inst)}.Results()
 }
 
 // noteSchema has the keyspaces read again once the node's schema has changed, because plans compute their outage from them.
-func (n *Node) noteSchema(version string) {
-	if version == "" || version == n.checks.schema {
+func (hc *healthChecker) noteSchema(version string) {
+	if version == "" || version == hc.checks.schema {
 		return
 	}
 
-	if n.checks.schema != "" {
-		n.healthSoon()
+	if hc.checks.schema != "" {
+		hc.healthAsked.send()
 	}
-	n.checks.schema = version
+	hc.checks.schema = version
 }
 
 // peerDatacenters returns the data centre of each peer. Without a login, the listed members count as one data centre.
-func (n *Node) peerDatacenters(inst *cassandra.Instance) map[netip.AddrPort]string {
-	if n.checks.datacenters != nil {
-		return n.checks.datacenters
+func (hc *healthChecker) peerDatacenters(inst *cassandra.Instance) map[netip.AddrPort]string {
+	if hc.checks.datacenters != nil {
+		return hc.checks.datacenters
 	}
 
-	n.mu.Lock()
-	members := n.ring.view.GetMembers()
-	n.mu.Unlock()
+	hc.mu.Lock()
+	members := hc.ring.view.GetMembers()
+	hc.mu.Unlock()
 	if len(members) == 0 {
 		return nil
 	}
@@ -215,28 +215,28 @@ func (n *Node) peerDatacenters(inst *cassandra.Instance) map[netip.AddrPort]stri
 }
 
 // tryQueries logs in and lists the clients. That table needs a permission, which Cassandra reads from system_auth.
-func (n *Node) tryQueries(ctx context.Context, inst *cassandra.Instance) (_ []selfcheck.Result, clients map[string]int) {
+func (hc *healthChecker) tryQueries(ctx context.Context, inst *cassandra.Instance) (_ []selfcheck.Result, clients map[string]int) {
 	if !inst.NativeTransport {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, healthFor)
 	defer cancel()
 
-	conn, err := n.openCQL(ctx, inst)
+	conn, err := hc.openCQL(ctx, inst)
 	if err != nil {
-		return n.failedLogin(err), nil
+		return hc.failedLogin(err), nil
 	}
 	defer conn.Close()
 
 	if peers, here, err := survey.Datacenters(ctx, conn); err == nil {
-		n.mu.Lock()
-		n.checks.datacenters, n.checks.membersHere = peers, here
-		n.mu.Unlock()
+		hc.mu.Lock()
+		hc.checks.datacenters, hc.checked.membersHere = peers, here
+		hc.mu.Unlock()
 	}
 
 	results := []selfcheck.Result{{Name: selfcheck.Login}}
 	seen, err := survey.Clients(ctx, conn, nil)
-	isOperatorsRole := n.o.Instance.CQL.Username != "" || n.lent != nil
+	isOperatorsRole := hc.o.Instance.CQL.Username != "" || hc.lent != nil
 	switch {
 	case err == nil:
 		return append(results, selfcheck.Result{Name: selfcheck.Query}), countDrivers(seen)
@@ -247,9 +247,9 @@ func (n *Node) tryQueries(ctx context.Context, inst *cassandra.Instance) (_ []se
 }
 
 // failedLogin returns no result if the agent has no login to try.
-func (n *Node) failedLogin(err error) []selfcheck.Result {
+func (hc *healthChecker) failedLogin(err error) []selfcheck.Result {
 	if fault.HasReason(err, "cql-no-login") {
-		err = n.ringLogin.failure
+		err = hc.ringLogin.failure
 	}
 	if err == nil || fault.HasReason(err, "cql-off") {
 		return nil
@@ -278,10 +278,10 @@ func countDrivers(clients *agentv1.ClientFacts) map[string]int {
 	return counts
 }
 
-// selfCheckFindings holds only for the process that was checked, except for the host names. The caller holds n.mu.
+// selfCheckFindings holds only for the process that was checked, except for the host names. The caller holds mu.
 func (n *Node) selfCheckFindings() (out []*agentv1.Finding) {
-	isCurrent := n.up && n.checks.report.Process == n.inst.Process.ID
-	for _, f := range n.checks.findings {
+	isCurrent := n.up && n.checked.report.Process == n.inst.Process.ID
+	for _, f := range n.checked.findings {
 		if isCurrent || f.Code == nameNotCertified {
 			out = append(out, f.Proto())
 		}

@@ -45,15 +45,14 @@ func TestOnlyTheFirstSelfChecksOfARestartComeAtOnce(t *testing.T) {
 }
 
 func TestAChangedSchemaHasTheKeyspacesReadAgain(t *testing.T) {
-	n := &Node{}
-	n.health.soon = make(chan struct{}, 1)
+	n := &healthChecker{shared: sharing(Options{})}
 
 	for _, step := range []struct {
 		version string
 		want    int
 	}{{"first", 0}, {"first", 0}, {"", 0}, {"second", 1}} {
-		if n.noteSchema(step.version); len(n.health.soon) != step.want {
-			t.Errorf("at the version %q: got %d health checks, want %d", step.version, len(n.health.soon), step.want)
+		if n.noteSchema(step.version); len(n.healthAsked) != step.want {
+			t.Errorf("at the version %q: got %d health checks, want %d", step.version, len(n.healthAsked), step.want)
 		}
 	}
 }

@@ -18,6 +18,6 @@ func isStarting(ports cassandra.Presence, process cassandra.Process, now time.Ti
 }
 
 // processAppeared reports whether Cassandra was started since the last full look. It opens its first port much later.
-func (n *Node) processAppeared() bool {
-	return n.inst != nil && n.inst.Process.PID == 0 && n.inst.HasStarted()
+func (in *instance) processAppeared() bool {
+	return in.inst != nil && in.inst.Process.PID == 0 && in.inst.HasStarted()
 }

@@ -30,7 +30,7 @@ func (n *Node) note(store string, a decide.Action) {
 func (n *Node) noteNext(store string) {
 	for _, s := range n.storesNow() {
 		if s.Name == store {
-			n.note(store, decide.Next(n.view(s)))
+			n.note(store, decide.Next(n.mover.view(s)))
 		}
 	}
 }
@@ -47,7 +47,7 @@ func (n *Node) status() nodestatus.Status {
 		s.Problem = n.instErr.Error()
 	}
 	s.Hold, _ = install.Held(n.o.Config.HoldFile)
-	s.Links, s.Protections = n.linkStatus(), n.guard.Status()
+	s.Links, s.Protections = n.links.linkStatus(), n.config.guard.Status()
 	s.Controllers, s.Region = n.knownControllers(), n.own()
 	n.mu.Lock()
 	s.Link, s.Suspended, s.Released, s.Wanted = n.online, n.suspended, n.released, n.wanted
@@ -119,8 +119,8 @@ func (n *Node) publish() {
 
 // publishMetrics writes the file when something in it has changed.
 func (n *Node) publishMetrics(s nodestatus.Status) {
-	text := n.counters.Text(s, n.o.Clock.Now())
-	if bytes.Equal(text, n.counters.Written) {
+	text := n.mover.counters.Text(s, n.o.Clock.Now())
+	if bytes.Equal(text, n.mover.counters.Written) {
 		return
 	}
 	dir := filepath.Join(n.o.Config.StateDir, nodestatus.MetricsFolder)
@@ -132,5 +132,5 @@ func (n *Node) publishMetrics(s nodestatus.Status) {
 		n.log.Error("failed to write metrics", "error", err)
 		return
 	}
-	n.counters.Written = text
+	n.mover.counters.Written = text
 }

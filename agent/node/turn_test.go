@@ -2,8 +2,6 @@ package node
 
 import (
 	"context"
-	"io"
-	"log/slog"
 	"testing"
 	"time"
 
@@ -27,7 +25,7 @@ func TestAnAgentComesBackWhenTheSignerHasTimeAndNotForEver(t *testing.T) {
 		"another word is the end": {[]error{fault.New(fault.Refused, "name-not-allowed", "no")}, 1, 0},
 	} {
 		clock := clockwork.NewFakeClock()
-		n := &Node{log: slog.New(slog.NewTextHandler(io.Discard, nil)), o: Options{Clock: clock}}
+		n := newMover(&instance{shared: sharing(Options{Clock: clock})}, nil)
 		began, asked := clock.Now(), 0
 		ended := make(chan error, 1)
 		go func() {

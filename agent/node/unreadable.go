@@ -12,7 +12,7 @@ import (
 // lookWithoutConfig keeps the reports going while cassandra.yaml cannot be read. Cassandra runs on regardless, on the ports
 // of the last readable file.
 func (n *Node) lookWithoutConfig(ctx context.Context) {
-	if last := n.ownCert; last != nil { // only the main loop writes it
+	if last := n.lastInst; last != nil { // only the main loop writes it
 		n.presence = n.o.Detect(ctx, last)
 		n.mu.Lock()
 		n.up = n.presence.Normal()
@@ -26,12 +26,12 @@ func (n *Node) factsWithoutConfig() *agentv1.InstanceFacts {
 	f := &agentv1.InstanceFacts{ConfigPath: n.o.Instance.Config}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if last := n.ownCert; last != nil {
+	if last := n.lastInst; last != nil {
 		f = last.Facts(!n.presence.Down())
-		f.Internode, f.Client, f.Migration = nil, nil, n.migrationFacts()
+		f.Internode, f.Client, f.Migration = nil, nil, n.config.migrationFacts()
 		f.Ring, f.Health, f.Clients = n.ring.view, n.health.facts, n.health.clients
 		last.Identify(f)
-		f.Migration.Proofs, f.Migration.Doors = n.proofFacts(), &agentv1.DoorFacts{Listeners: n.listenerFacts(last)}
+		f.Migration.Proofs, f.Migration.Doors = n.proofFacts(), &agentv1.DoorFacts{Listeners: n.config.listenerFacts(last)}
 	}
 	if e := fault.From(n.instErr); e != nil {
 		unreadable := cassandra.Finding{Code: "not-understood", Severity: cassandra.Error, Blocks: true,
