@@ -32,16 +32,18 @@ type Caller func(context.Context, func(context.Context, agentv1.AgentServiceClie
 
 // Relay answers the tasks of one node.
 type Relay struct {
-	port  func() (netip.AddrPort, error)
-	log   *slog.Logger
-	tasks chan string
-	open  atomic.Int32
+	checkPort func() (netip.AddrPort, error)
+	log       *slog.Logger
+	tasks     chan string
+	open      atomic.Int32
+	// connect is replaced in tests, which have no second host.
+	connect func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// New returns a relay. port returns the node's CQL port, or why the agent must not relay now. It is asked again before each
+// New returns a relay. checkPort returns the node's CQL port, or why the agent must not relay now. It is asked again before each
 // write to Cassandra.
-func New(port func() (netip.AddrPort, error), log *slog.Logger) *Relay {
-	return &Relay{port: port, log: log, tasks: make(chan string, maxOpen)}
+func New(checkPort func() (netip.AddrPort, error), log *slog.Logger) *Relay {
+	return &Relay{checkPort: checkPort, log: log, tasks: make(chan string, maxOpen), connect: (&net.Dialer{Timeout: answerFor}).DialContext}
 }
 
 // Ask queues a task. It drops the task if the queue is full, and the controller then tries another node.
@@ -79,7 +81,7 @@ func (r *Relay) Run(ctx context.Context, call Caller) {
 }
 
 func (r *Relay) dial(ctx context.Context) (net.Conn, error) {
-	port, err := r.port()
+	port, err := r.checkPort()
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +89,7 @@ func (r *Relay) dial(ctx context.Context) (net.Conn, error) {
 		return nil, fault.New(fault.Exhausted, "too-many-relays", "it relays %d connections already", maxOpen)
 	}
 
-	conn, err := (&net.Dialer{Timeout: answerFor}).DialContext(ctx, "tcp", port.String())
+	conn, err := r.connect(ctx, "tcp", port.String())
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Unavailable, "cql-unreachable", "the CQL port %s cannot be reached", port)
 	}
@@ -144,7 +146,7 @@ func (r *Relay) receive(s agentv1.AgentService_RelayCQLClient) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := r.port(); err != nil {
+	if _, err := r.checkPort(); err != nil {
 		return nil, err
 	}
 	return m.Data, nil

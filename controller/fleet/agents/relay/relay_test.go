@@ -20,6 +20,7 @@ import (
 	agentrelay "github.com/cassandra-security-manager/csm/agent/relay"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/relay"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -252,4 +253,26 @@ func TestOnlyTheAgentThatWasAskedCanAnswer(t *testing.T) {
 	if err := <-failure; !fault.HasReason(err, "relay-failed") {
 		t.Errorf("open: got %v, want relay-failed", err)
 	}
+}
+
+// The caller then dials the node itself, so the agent's state must not fail it.
+func TestAnAgentThatNeedNotRelayIsNoObstacle(t *testing.T) {
+	w := newWorld(t)
+	must(t, w.migrations.Set(t.Context(), &clusterv1.SetMigration{Migration: w.run, Verb: securing.Abort, Reason: "test"}, "ada"))
+	w.agent.Agent.Mode = agentv1.Mode_MODE_STAGE
+	w.agent.Report()
+
+	if conn, err := w.holder.Open(t.Context(), w.agent.Node); conn != nil || err != nil {
+		t.Errorf("open: got %v and %v, want neither", conn, err)
+	}
+}
+
+func TestAnAgentThatTheStateShowsAsDisconnectedIsNotAsked(t *testing.T) {
+	w := newWorld(t)
+	w.startAgent()
+	_, err := w.migrations.Log.Propose(t.Context(), state.Proposal{Actor: "system",
+		Command: &clusterv1.AgentDisconnected{Uid: w.agent.UID, Incarnation: w.agent.Incarnation, Stream: "1"}})
+	must(t, err)
+
+	w.wantRefusal("the agent of n1 is not connected")
 }
