@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"testing"
 	"time"
 )
@@ -49,5 +50,27 @@ func TestOnlyTheNamedClientLosesItsConnection(t *testing.T) {
 		if isOpen := errors.Is(err, os.ErrDeadlineExceeded); isOpen != want {
 			t.Errorf("%s: got %v, want it to be open: %t", conn.RemoteAddr(), err, want)
 		}
+	}
+}
+
+// listed is a table with fixed connections, whose closing does nothing.
+type listed []Link
+
+func (l listed) Links(Port) ([]Link, error) { return slices.Clone(l), nil }
+func (listed) Cuttable() error              { return nil }
+func (listed) Cut(Link) error               { return nil }
+
+func TestTheHelperClosesOnlyAFewAcceptedConnections(t *testing.T) {
+	client := netip.MustParseAddrPort("192.0.2.1:9042")
+	site := Site{ClientPorts: func() ([]Port, error) { return []Port{{Number: 9042}}, nil }}
+
+	done, err := closeClients(listed{{Remote: client, Outbound: true}}, site, []netip.AddrPort{client})
+	if err != nil || done.Cut != 0 {
+		t.Errorf("a connection to another node's CQL port: got %d closed and %v, want none", done.Cut, err)
+	}
+
+	done, err = closeClients(listed{{Remote: client}}, site, slices.Repeat([]netip.AddrPort{client}, MaxCut+1))
+	if err == nil {
+		t.Errorf("too many clients: got %d closed, want a refusal", done.Cut)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -47,10 +48,11 @@ func (d directory) HasLeft(_ context.Context, user, group string) (bool, error) 
 	return !strings.Contains(d[group]+d["doubted"], user), nil
 }
 
-func newFixture(t *testing.T) *fixture {
-	f := &fixture{Log: statetest.New(t, registry.Module(), Module(), person.Module(nil),
+func newFixture(t *testing.T, modules ...state.Module) *fixture {
+	modules = append(modules, registry.Module(), Module(), person.Module(nil),
 		restriction.Module(), push.Module(), orders.Module(), protection.Module(), reopening.Module(),
-		login.Module(login.Hooks{Holdings: person.Holdings{GroupHolding}})), t: t, directory: directory{}}
+		login.Module(login.Hooks{Holdings: person.Holdings{GroupHolding}}))
+	f := &fixture{Log: statetest.New(t, modules...), t: t, directory: directory{}}
 	f.service = New(feature.Env{Store: f.Store, Log: f.Log, Clock: f.Clock}, Deps{Directories: map[string]Directory{"corp": f.directory}})
 	f.Must(t, &clusterv1.CreateCluster{Name: prod, Uid: "prod", Authority: "tenants/default/authorities/main", Anchors: [][]byte{{1}}})
 	f.Must(t, connect("csm"))

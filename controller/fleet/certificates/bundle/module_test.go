@@ -241,3 +241,33 @@ func TestAVersionIsForgottenOnlyAfterItsEndIsProved(t *testing.T) {
 	f.pass(day)
 	f.want("ending/revoked", "v1 v2")
 }
+
+func TestALeakEndsOnlyTheVersionsBeforeItsSuccessor(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.add(Active)
+	f.add(Waiting)
+	f.add(Waiting)
+	f.Must(t, &clusterv1.ReportBundleLeak{Name: orders, Successor: 3, OverlapMs: time.Hour.Milliseconds()})
+
+	f.pass(0)
+	f.want("active ending/revoked waiting+file", "v2")
+	f.pass(time.Hour)
+	f.want("ending/revoked ending/revoked waiting+file", "v2 v1")
+}
+
+func TestAVersionIsNotReplacedWhileItIsStillInUse(t *testing.T) {
+	now := time.Unix(1e6, 0)
+	for name, c := range map[string]struct {
+		uses Uses
+		want bool
+	}{
+		"neither is used":        {Uses{}, false},
+		"both are used":          {Uses{1: now.Add(-UseMargin), 2: now}, false},
+		"only the newer is used": {Uses{1: now.Add(-time.Hour), 2: now}, true},
+	} {
+		if got := c.uses.Replaced(Version{Number: 1}, []Version{{Number: 2}}); got != c.want {
+			t.Errorf("%s: is replaced: got %t, want %t", name, got, c.want)
+		}
+	}
+}

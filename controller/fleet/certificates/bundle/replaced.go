@@ -47,7 +47,5 @@ func ReadUses(ctx context.Context, q state.Querier, b Bundle) (Uses, error) {
 
 // Replaced reports whether one of the newer versions had a session at a time when the old one had none.
 func (u Uses) Replaced(old Version, newer []Version) bool {
-	return slices.ContainsFunc(newer, func(v Version) bool {
-		return !u[v.Number].IsZero() && u[v.Number].After(u[old.Number].Add(UseMargin))
-	})
+	return slices.ContainsFunc(newer, func(v Version) bool { return u[v.Number].After(u[old.Number].Add(UseMargin)) })
 }

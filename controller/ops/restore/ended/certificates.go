@@ -35,7 +35,7 @@ var ofCertificates = []kind{
 			WHERE bundle = ?1 AND number = ?2 AND state IN ('creating', 'waiting', 'active')`)},
 	{name: "bundle-shortened", what: "leaked or superseded versions of bundles", table: "bundle_versions", key: "bundle number",
 		find: func(before, after state.Row) state.Row {
-			isShorter := changed(before, after, "end_ms") && number(after["end_ms"]) < number(before["end_ms"]) && after["state"] == before["state"]
+			isShorter := number(after["end_ms"]) < number(before["end_ms"]) && after["state"] == before["state"]
 			return when(isShorter || changed(before, after, "leaked"), after, "end_ms leaked")
 		},
 		repeat: statements("bundle number end_ms leaked", `UPDATE bundle_versions SET end_ms = min(end_ms, ?3), leaked = max(leaked, ?4)
