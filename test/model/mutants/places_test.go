@@ -31,6 +31,11 @@ var (
 	aboutPermits = regexp.MustCompile(`\.Permit\(|permitFor|checkEntitled|ForExport`)
 )
 
+// inFunctions selects all conditions of the named functions.
+func inFunctions(names string) *regexp.Regexp {
+	return regexp.MustCompile(`\.go (` + strings.Join(strings.Fields(names), "|") + `):`)
+}
+
 // onlyWords matches the names of the functions that word a result for people, and decide nothing.
 var onlyWords = regexp.MustCompile(`^(describe|advise|explain|display)|^[a-z]+(Remedy|Suffix|Notes?)$`)
 
@@ -76,8 +81,24 @@ var places = []place{
 	{dir: "agent/config", leftOut: "config restart sandbox start"},
 	{dir: "agent/node", about: aboutHolds},
 	{dir: "agent/install", about: aboutHolds},
-	{dir: "agent/links", about: aboutHolds},
+	{dir: "agent/links", about: regexp.MustCompile(aboutHolds.String() + `| closeClients:`)},
 	{dir: "agent/restart", about: aboutHolds},
+
+	// Which CQL connections may pass through an agent.
+	{dir: "agent/relay"},
+	{dir: "controller/fleet/agents/relay"},
+	{dir: "shared/cassandra/cqlrelay", about: inFunctions("forward")},
+
+	// When access ends, and when CSM has seen that it has.
+	{dir: "controller/apps/database", about: inFunctions(`applyChange conflict End applyReports prove proofsOf judgeEnded oldPasswordIn
+		nextOldSessions isCachedBy on applyOldSessions`)},
+	{dir: "controller/apps/bundle/lifecycle", about: inFunctions("finish needsRevocation")},
+	{dir: "controller/apps/handover", about: inFunctions("isTemporary outcome checkNoLeak checkReleased checkAllEnded")},
+	{dir: "controller/apps/jit", about: inFunctions("Check")},
+	{dir: "controller/fleet/certificates/bundle", about: inFunctions("applyRevoke applyLeak applyExpire applyFinish Replaced")},
+	{dir: "controller/fleet/nodes/removal", about: inFunctions("readEnds proposeIfGone")},
+	{dir: "controller/ops/restore/ended", about: inFunctions(`ofPeople ofCertificates ofNodes isLive changed findEntries withoutLifted find
+		common commonOrAny sameOrAny IsComplete`)},
 }
 
 // suites are the folders whose tests may notice a mutant. Coverage chooses among these tests.
@@ -87,6 +108,9 @@ var suites = strings.Fields(`agent/agenttest agent/config agent/guard agent/help
 	controller/fleet/nodes/ring controller/fleet/changes/rollout controller/fleet/changes/rotation controller/fleet/changes/rotation/phases
 	controller/fleet/changes/systemca controller/platform/rest controller/server/requests shared/host/trustedfile
 	controller/access/login/loginapi controller/fleet/certificates/orders controller/access controller/access/approval controller/access/ldap
+	agent/relay controller/fleet/agents/relay shared/cassandra/cqlrelay controller/apps/database controller/apps/jit
+	controller/apps/bundle/bundleapi controller/apps/handover controller/fleet/certificates/bundle controller/fleet/nodes/removal
+	controller/ops/restore/ended
 `)
 
 // showsNoHarm matches the tests that replay a release's log. They notice any change, whether it harms or not.
