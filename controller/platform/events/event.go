@@ -2,7 +2,7 @@
 // machine records them.
 //
 // A handler in Apply records an event with state.Apply.Record, in the transaction of its change. Other code uses the
-// Recorder of feature.Env. Readers use state.EventsAfter and wake on Name. Package audit searches and proves the log.
+// Recorder of feature.Env. Readers use state.ReadEvents and wake on Name. Package audit searches and proves the log.
 //
 // An event never holds a secret. Its encoding is permanent, because the Merkle tree hashes it.
 package events

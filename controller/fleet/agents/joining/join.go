@@ -118,15 +118,13 @@ func applyJoinNode(a *state.Apply, c *clusterv1.JoinNode) (*clusterv1.JoinNodeRe
 	if err != nil {
 		return nil, err
 	}
-	newToken := "make a new token with `csm cluster join-command`"
 	switch {
 	case t.revoked:
-		return nil, fault.New(fault.Refused, "token-revoked", "this join token was revoked").Do("%s", newToken)
+		return nil, errTokenRevoked()
 	case t.used >= t.uses:
 		return alarmReused(a, c, t)
 	case t.expires <= a.Now.UnixMilli() && !approved:
-		return nil, fault.New(fault.Refused, "token-expired", "this join token expired at %s", state.Time(t.expires).Format(time.RFC3339)).
-			Do("%s", newToken)
+		return nil, t.errExpired()
 	case t.method != c.Method:
 		return nil, fault.New(fault.Refused, "token-method", "this join token is not for method %.32q", c.Method)
 	case c.Cluster != t.cluster && c.Cluster != resource.Last(t.cluster):

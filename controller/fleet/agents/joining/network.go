@@ -137,14 +137,13 @@ func createHostNode(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (string, 
 
 // checkOpen refuses a network token that admits no further host.
 func (t tokenRow) checkOpen(nowMs int64, waiting int) error {
-	const remedy = "make a new token with `csm cluster join-command`"
 	switch {
 	case t.revoked:
-		return fault.New(fault.Refused, "token-revoked", "this join token was revoked").Do(remedy)
+		return errTokenRevoked()
 	case t.expires <= nowMs:
-		return fault.New(fault.Refused, "token-expired", "this join token has expired").Do(remedy)
+		return t.errExpired()
 	case t.used+waiting >= t.uses:
-		return fault.New(fault.Refused, "token-used", "this join token has reached its number of hosts (%d)", t.uses).Do(remedy)
+		return fault.New(fault.Refused, "token-used", "this join token has reached its number of hosts (%d)", t.uses).Do(makeNewToken)
 	}
 	return nil
 }

@@ -218,6 +218,17 @@ func (j *Joining) TokenKnown(ctx context.Context, sum [sha256.Size]byte) (bool, 
 	})
 }
 
+const makeNewToken = "make a new token with `csm cluster join-command`"
+
+func errTokenRevoked() error {
+	return fault.New(fault.Refused, "token-revoked", "this join token was revoked").Do(makeNewToken)
+}
+
+func (t tokenRow) errExpired() error {
+	return fault.New(fault.Refused, "token-expired", "this join token expired at %s", state.Time(t.expires).Format(time.RFC3339)).
+		Do(makeNewToken)
+}
+
 func errNoToken(name string) error {
 	return fault.New(fault.NotFound, "no-token", "there is no join token %.300q", name)
 }
