@@ -3,7 +3,6 @@ package joining
 import (
 	"context"
 	"crypto/sha256"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
