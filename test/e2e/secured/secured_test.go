@@ -34,6 +34,8 @@ type story struct {
 	// stock is the first cassandra.yaml of n2.
 	stock []byte
 	pages <-chan plainring.Page
+	// hasRevivedRole is true once the test has made cassandra a superuser again.
+	hasRevivedRole bool
 	// delays has one line for each weakening.
 	delays []string
 	// joined are the agents of later nodes, oldest first.
@@ -162,8 +164,10 @@ func (d *story) problems(ctx context.Context) (found []api.DoctorFinding, err er
 }
 
 func (d *story) checkNothingIsLeft(ctx context.Context) error {
-	if len(d.pages) > 0 {
-		return fmt.Errorf("a page came without a weakening: %s", (<-d.pages).Summary)
+	for len(d.pages) > 0 {
+		if p := <-d.pages; !d.isAboutRevivedRole(p) {
+			return fmt.Errorf("a page came without a weakening: %s", p.Summary)
+		}
 	}
 
 	err := controllers.Eventually(ctx, 2*time.Minute, func() error {

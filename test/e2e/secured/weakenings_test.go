@@ -27,12 +27,20 @@ func (d *story) answerPage(ctx context.Context, alertType, weakening string, sin
 	case p = <-d.pages:
 	}
 
+	if d.isAboutRevivedRole(p) {
+		return d.answerPage(ctx, alertType, weakening, since)
+	}
 	if p.Details.AlertType != alertType || p.Command() == "" {
 		return fmt.Errorf("got the page %+v, want one of the type %s with a command", p, alertType)
 	}
 
 	d.delays = append(d.delays, fmt.Sprintf("%5.0f  %s\n", p.Received.Sub(since).Seconds(), weakening))
 	return d.show(ctx, p.Command())
+}
+
+// isAboutRevivedRole recognises a second page about the default superuser. It comes only if CSM surveys the roles before the repair.
+func (d *story) isAboutRevivedRole(p plainring.Page) bool {
+	return d.hasRevivedRole && p.Details.AlertType == "unknown-superuser" && strings.HasSuffix(p.Summary, `: "cassandra"`)
 }
 
 func (d *story) putOldFileBack(ctx context.Context) error {
@@ -66,6 +74,7 @@ func (d *story) restartWithoutLogins(ctx context.Context) error {
 func (d *story) reviveDefaultRole(ctx context.Context) error {
 	const weakening = "the superuser cassandra has its default password again"
 	d.say("planted: " + weakening)
+	d.hasRevivedRole = true
 
 	if err := plainring.Exec(d.as("admin"), `ALTER ROLE cassandra WITH LOGIN = true AND SUPERUSER = true AND PASSWORD = 'cassandra'`); err != nil {
 		return err
