@@ -199,11 +199,13 @@ func (g *generation) give(r *session, spoiled bool) {
 	g.busy.Done()
 }
 
+// errReadTooLong is the cause with which readLimit ends a read. View builds its fault only then, because few reads need one.
+var errReadTooLong = errors.New("the read took too long")
+
 // View runs fn in a read transaction that sees the state as of one commit and lasts at most 5 s. fn must use the
 // context it is given, close its rows, and not retain q.
 func (s *Store) View(ctx context.Context, fn func(ctx context.Context, q Querier) error) error {
-	bounded, cancel := context.WithTimeoutCause(ctx, readLimit,
-		fault.New(fault.Unavailable, "read-too-long", "the read took more than %v and was stopped", readLimit).Do("ask for a smaller page"))
+	bounded, cancel := context.WithTimeoutCause(ctx, readLimit, errReadTooLong)
 	defer cancel()
 	g, r, err := s.take(bounded)
 	if err != nil {
@@ -230,10 +232,8 @@ func (s *Store) View(ctx context.Context, fn func(ctx context.Context, q Querier
 	cancel() // closes rows that fn left open; they would keep the transaction alive
 	_, rollback := r.ExecContext(context.Background(), "ROLLBACK")
 	spoiled = rollback != nil
-	if err != nil && bounded.Err() != nil && ctx.Err() == nil {
-		if why := fault.From(context.Cause(bounded)); why != nil && why.Reason == "read-too-long" {
-			return why
-		}
+	if err != nil && ctx.Err() == nil && errors.Is(context.Cause(bounded), errReadTooLong) {
+		return fault.New(fault.Unavailable, "read-too-long", "the read took more than %v and was stopped", readLimit).Do("ask for a smaller page")
 	}
 	return err
 }
