@@ -24,17 +24,22 @@ func (s Services) RESTDeps() rest.Deps {
 		Clock: s.Clock, JudgeClock: s.JudgeClock, Logger: s.Logger, Tracer: s.Traces.Tracer()}
 }
 
-// API builds all features and registers their jobs. It returns the REST handler with their routes, and the features.
-func (s Services) API(d rest.Deps) (http.Handler, []feature.Feature) {
+// Features builds all features and registers their jobs.
+func (s Services) Features() []feature.Feature {
 	all := s.features()
 	for _, f := range all {
 		s.Env.Jobs.Register(f.Jobs...)
 	}
+	return all
+}
+
+// API returns the REST handler with the routes of the features.
+func (s Services) API(d rest.Deps, all []feature.Feature) http.Handler {
 	handler := rest.New(d, routesOf(all)...)
 	if s.Env.Rehearsal {
-		return restoreapi.MarkRehearsal(handler), all
+		return restoreapi.MarkRehearsal(handler)
 	}
-	return handler, all
+	return handler
 }
 
 // OpenAPI returns the document of that API, as YAML. It wires a controller whose state and quorum are never opened.

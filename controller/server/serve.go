@@ -42,7 +42,8 @@ func (s *server) serve(stop, serving context.Context, ready func()) error {
 	watches, endWatches := context.WithCancel(context.WithoutCancel(ctx))
 	defer endWatches()
 	s.apiPort.Refresh(ctx)
-	routes, served := s.API(s.RESTDeps())
+	served := s.Features()
+	routes := s.API(s.RESTDeps(), served)
 	proxied := s.Config.TrustedProxies.Port
 	api := ports.HTTPServer(proxied("listen.api").Handler(s.drain.Serve(ports.EndingWatches(watches, s.Router.API(routes)))), s.Logger)
 	api.TLSConfig = s.apiPort.TLSConfig(rest.TLSConfig(s.SystemCA.WithLineage(s.Identity.Certificate)))

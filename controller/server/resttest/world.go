@@ -8,9 +8,9 @@ import (
 	"crypto"
 	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
 	"database/sql"
 	"encoding/base64"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -22,12 +22,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
-	"github.com/cassandra-security-manager/csm/controller/access/login/logintest"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
@@ -35,12 +31,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
-	"github.com/cassandra-security-manager/csm/controller/server/datadir"
-	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
-	"github.com/cassandra-security-manager/csm/test/harness/loopback"
 )
 
 // systemID is the ID that statetest gives its state. A controller reads only the backups that carry its own.
@@ -69,6 +62,8 @@ type World struct {
 	t        testing.TB
 	features []feature.Feature
 	streams  int
+	kekDir   string
+	ownChain []*x509.Certificate
 }
 
 // Options select the World that Start builds. All are optional.
@@ -90,31 +85,23 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 // Start starts a World.
 func Start(t testing.TB, o Options) *World {
 	t.Helper()
-	open := statetest.New
-	if o.Unfinalized {
-		open = statetest.Released
+	w := &World{t: t}
+	if o.Configure != nil { // the seal and the configuration can decide what is created
+		w.install(o)
+	} else {
+		w.copyInstallation(o)
 	}
-	w := &World{t: t, Log: open(t, server.Modules()...)}
-	w.Quorum = &Quorum{world: w}
-	base := w.newBase()
-	if o.Configure != nil {
-		o.Configure(&base)
-	}
-	var err error
-	w.Services, err = server.Wire(base, w.Log.Store, w.Quorum)
-	w.must(err)
-	w.Issue = w.Issuance
-	w.Log.OnSignal(t, rollout.StepSignal, w.Rollouts.Watch)
-	w.initialise()
+	w.Pin = identity.Pin(w.Base.Identity.Roots()[0])
+	w.AdaCert, w.AdaKey = w.files("ada", w.Ada)
 
 	d := w.RESTDeps()
 	if o.Change != nil {
 		o.Change(&d, &w.Services)
 	}
-	routes, features := w.buildAPI(d)
-	w.Handler, w.features = w.Router.API(routes), features
+	w.features = w.Features()
+	w.Handler = w.Router.API(lazyAPI(w.Services, d, w.features))
 	w.Server = httptest.NewUnstartedServer(w.Handler)
-	config := rest.TLSConfig(base.Identity.Certificate)
+	config := rest.TLSConfig(w.Base.Identity.Certificate)
 	w.Server.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return config, nil }}
 	w.Server.EnableHTTP2 = true
 	w.Server.StartTLS()
@@ -132,50 +119,17 @@ var (
 	deriveSchemas sync.Once
 )
 
-func (w *World) buildAPI(d rest.Deps) (routes http.Handler, features []feature.Feature) {
+// lazyAPI registers the routes at the first request. That costs more than the rest of a World, and many tests send none.
+func lazyAPI(s server.Services, d rest.Deps, features []feature.Feature) http.Handler {
 	d.Schemas = schemas
-	deriveSchemas.Do(func() { routes, features = w.API(d) })
-	if routes == nil {
-		return w.API(d)
-	}
-	return routes, features
-}
-
-// newBase returns the controller csm1 with the default configuration, temporary folders and the clock of the log.
-func (w *World) newBase() server.Base {
-	w.t.Helper()
-	cfg := settings.DefaultConfig()
-	cfg.Name, cfg.Region, cfg.Advertise, cfg.DataDir = "csm1", "eu", "csm1.example", w.t.TempDir()
-	cfg.Backup.To = "file://" + w.t.TempDir()
-	dir := datadir.Dir(cfg.DataDir)
-	w.must(os.Mkdir(dir.Path("identity"), 0o700))
-	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
-	w.must(err)
-	kek, err := keyring.CreateKEK(w.t.TempDir(), cfg.HostKey())
-	w.must(err)
-	return server.Base{Config: cfg, Installation: datadir.Installation{SystemID: systemID, Name: cfg.Name},
-		Identity: &datadir.Identity{Dir: dir, Key: key}, KEK: kek, Simulator: &simulate.Simulator{},
-		LoginCosts: logintest.Cheap, DialControl: loopback.Only(w.t), SkipsPortTrials: true,
-		Clock: w.Log.Clock, Logger: slog.New(slog.DiscardHandler)}
-}
-
-// initialise creates what `csm-controller init` creates: the keyring, the system CA, an authority and the identities.
-func (w *World) initialise() {
-	w.t.Helper()
-	ctx := context.Background()
-	recovery, _, err := keyring.NewRecovery()
-	w.must(err)
-	w.must(w.Keyring.Initialise(ctx, "test", recovery))
-	_, err = w.Authorities.Genesis(ctx, systemID, "test")
-	w.must(err)
-	a, err := w.Authorities.CreateRoot(ctx, "default", "internal", authority.CreateOptions{Actor: "test"})
-	w.must(err)
-	_, err = w.Authorities.CreateIssuer(ctx, a.Name, "eu", "test")
-	w.must(err)
-	w.renewOwn()
-	w.Pin = identity.Pin(w.Base.Identity.Roots()[0])
-	w.Ada = w.Admin("ada")
-	w.AdaCert, w.AdaKey = w.files("ada", w.Ada)
+	api := sync.OnceValue(func() (routes http.Handler) {
+		deriveSchemas.Do(func() { routes = s.API(d, features) })
+		if routes == nil {
+			return s.API(d, features)
+		}
+		return routes
+	})
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { api().ServeHTTP(w, r) })
 }
 
 // renewOwn gives the controller a new certificate.
@@ -187,11 +141,11 @@ func (w *World) renewOwn() {
 	id := identity.ControllerID(TrustDomain, "csm1")
 	chainDER, rootsDER, err := w.Issue.IssueIdentity(context.Background(), id, csr, "test", rand.Text())
 	w.must(err)
-	chain, err := certificate.ParseAll(chainDER)
+	w.ownChain, err = certificate.ParseAll(chainDER)
 	w.must(err)
 	roots, err := certificate.ParseAll(rootsDER)
 	w.must(err)
-	w.must(own.Follow(chain, roots, nil))
+	w.must(own.Follow(w.ownChain, roots, nil))
 }
 
 // WaitForJobs returns when no job is running. Queued jobs stay queued: a World has no worker.

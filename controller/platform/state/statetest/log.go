@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
-	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -32,6 +31,7 @@ var Start = time.Date(2026, time.March, 1, 12, 0, 0, 0, time.UTC)
 type Log struct {
 	Store *state.Store
 	Clock *clockwork.FakeClock
+	dir   string
 	close func()
 
 	mu    sync.Mutex
@@ -49,11 +49,7 @@ var _ state.Log = (*Log)(nil)
 // New opens an empty state in a temporary directory, with the whole schema in force. Fatal errors panic.
 func New(t testing.TB, modules ...state.Module) *Log {
 	t.Helper()
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, preparedState(t, modules)); err != nil {
-		t.Fatalf("copy the prepared state: %v", err)
-	}
-	return open(t, dir, Start, modules...)
+	return preparedState(t, modules).Open(t, modules...)
 }
 
 // NewAt is like New but starts the clock at start. Use it with programs that read the real clock.
@@ -98,7 +94,7 @@ func (f Folder) Open(t testing.TB, start time.Time, modules ...state.Module) *Lo
 	if err != nil {
 		t.Fatalf("open the state: %v", err)
 	}
-	l := &Log{Store: store, Clock: clock, index: store.Applied()}
+	l := &Log{Store: store, Clock: clock, dir: f.Dir, index: store.Applied()}
 	l.close = sync.OnceFunc(func() {
 		if err := store.Close(); err != nil {
 			t.Errorf("close the state: %v", err)

@@ -12,28 +12,45 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// prepared holds the files of an empty, upgraded state for each schema that this process has asked for.
+// Saved holds the files of a closed state. Copying them is much quicker than building the state again for each test.
+type Saved struct{ files fs.FS }
+
+// Save closes the state and returns its files.
+func (l *Log) Save(t testing.TB) Saved {
+	t.Helper()
+	l.Close()
+
+	files, err := readFiles(os.DirFS(l.dir))
+	if err != nil {
+		t.Fatalf("read the state's files: %v", err)
+	}
+	return Saved{files}
+}
+
+// Open opens a copy in a temporary directory, with the clock at Start.
+func (s Saved) Open(t testing.TB, modules ...state.Module) *Log {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, s.files); err != nil {
+		t.Fatalf("copy the saved state: %v", err)
+	}
+	return open(t, dir, Start, modules...)
+}
+
+// prepared holds an empty, upgraded state for each schema that this process has asked for.
 var prepared = struct {
 	sync.Mutex
-	bySchema map[string]fs.FS
-}{bySchema: map[string]fs.FS{}}
+	bySchema map[string]Saved
+}{bySchema: map[string]Saved{}}
 
-// preparedState migrates a state once. Copying its files is much quicker than migrating again for each test.
-func preparedState(t testing.TB, modules []state.Module) fs.FS {
+func preparedState(t testing.TB, modules []state.Module) Saved {
 	t.Helper()
 	key := schemaKey(modules)
 	prepared.Lock()
 	defer prepared.Unlock()
-	if prepared.bySchema[key] == nil {
-		dir := t.TempDir()
-		l := open(t, dir, Start, modules...)
-		l.Upgrade(t)
-		l.Close()
-		files, err := readFiles(os.DirFS(dir))
-		if err != nil {
-			t.Fatalf("read the prepared state: %v", err)
-		}
-		prepared.bySchema[key] = files
+
+	if _, ok := prepared.bySchema[key]; !ok {
+		prepared.bySchema[key] = NewAt(t, Start, modules...).Save(t)
 	}
 	return prepared.bySchema[key]
 }
