@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
@@ -27,6 +29,8 @@ type Agent struct {
 	Agent       *agentv1.AgentFacts
 	Instance    *agentv1.InstanceFacts
 	Store       *agentv1.StoreFacts
+
+	lastReport *clusterv1.AgentReported
 }
 
 // Join lets a node's agent join a cluster in mode manage and connect; nothing is installed. Its address is made up, and a
@@ -75,13 +79,23 @@ func (a *Agent) HangUpOnCQL() {
 func (a *Agent) Reconnect() {
 	a.w.t.Helper()
 	a.w.streams++
-	a.w.must(a.w.Fleet.Connected(context.Background(), a.report(), "csm1", fmt.Sprint(a.w.streams)))
+	a.lastReport = a.report()
+	a.w.must(a.w.Fleet.Connected(context.Background(), a.lastReport, "csm1", fmt.Sprint(a.w.streams)))
 }
 
 // Report sends the agent's facts again.
 func (a *Agent) Report() {
 	a.w.t.Helper()
-	a.w.must(a.w.Fleet.Reported(context.Background(), a.report()))
+	a.lastReport = a.report()
+	a.w.must(a.w.Fleet.Reported(context.Background(), a.lastReport))
+}
+
+// ReportChanges sends the agent's facts only if they differ from its last report.
+func (a *Agent) ReportChanges() {
+	a.w.t.Helper()
+	if !proto.Equal(a.report(), a.lastReport) {
+		a.Report()
+	}
 }
 
 // Install claims, issues, writes and reports the store's first certificate, as an agent does before Cassandra starts.

@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // toWatch returns a ring to secure. Each letter of places is the data centre of a node.
@@ -52,6 +53,7 @@ func TestARunHasAtMostTwoQuietPeriodsAsItsPlanSays(t *testing.T) {
 	withLogins := withPlaintext
 	withLogins.Authenticator = nodeconfig.Passwords
 
+	cases := tier.Sample(t, "abb", "aabb")
 	for _, c := range []struct {
 		origin       nodeconfig.Settings
 		places, want string
@@ -63,7 +65,7 @@ func TestARunHasAtMostTwoQuietPeriodsAsItsPlanSays(t *testing.T) {
 		{withTLS, "abcc", "n3 ~ n1 n2 ~ n4"},
 		{withLogins, "aaabbb", "~ n1 n2 n3 n4 n5 n6 ~"},
 	} {
-		t.Run(c.places, func(t *testing.T) {
+		cases.Run(c.places, func(t *testing.T) {
 			t.Parallel()
 			r := toWatch(t, c.origin, c.places, time.Minute)
 

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // stop takes these nodes down, and lets all agents notice.
@@ -24,6 +25,11 @@ func (r *ring) stop(numbers ...int) {
 
 func TestANodeThatIsDownHoldsOnlyTheRestartsThatWouldCostAQuorum(t *testing.T) {
 	const twoDatacenters = "a1 a1 a2 a3 b1 b2 b3"
+	cases := tier.Sample(t,
+		"its rack and the other data centre go on",
+		"no racks",
+		"a strategy that CSM does not know",
+		"the data is in the other data centre")
 	for name, c := range map[string]struct {
 		places  string
 		down    []int
@@ -42,7 +48,7 @@ func TestANodeThatIsDownHoldsOnlyTheRestartsThatWouldCostAQuorum(t *testing.T) {
 		"a rack without data":                      {"a2 a2 a1 a3", []int{1}, func(r *ring) { r.makeCoordinator(4) }, "n4"},
 		"no agent has read the keyspaces":          {twoDatacenters, []int{1}, func(r *ring) { r.keyspaces = nil }, ""},
 	} {
-		t.Run(name, func(t *testing.T) {
+		cases.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := inRacks(t, stock, c.places)
 			if r.stop(c.down...); c.prepare != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/securing"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // A hazard must hold the last pass of a ring of three, with a wait that has the text want. n is the node that restarts first.
@@ -86,10 +87,24 @@ func TestAHazardHoldsThePass(t *testing.T) {
 }
 
 func TestAHazardThatComesAfterThePassHasBegunHoldsTheRestartOrPatch(t *testing.T) {
+	cases := tier.Sample(t,
+		"JMX client, pods false",
+		"JMX client, pods true",
+		"frozen node, pods false",
+		"frozen node, pods true",
+		"joiner in plaintext, pods false",
+		"joiner in plaintext, pods true",
+		"lost node, pods true",
+		"plaintext client, pods true",
+		"plaintext link, pods true",
+		"rebuild, pods true",
+		"repair, pods true",
+		"stopped peer, pods true",
+		"stranger, pods true")
 	for _, hazards := range []map[string]hazard{hazardsOfEachMoment, hazardsOfARestart} {
 		for name, h := range hazards {
 			for _, inPods := range []bool{false, true} {
-				t.Run(fmt.Sprintf("%s, pods %t", name, inPods), func(t *testing.T) {
+				cases.Run(fmt.Sprintf("%s, pods %t", name, inPods), func(t *testing.T) {
 					t.Parallel()
 					r := beforeLastPass(t, inPods)
 					r.openWindowIn(0)

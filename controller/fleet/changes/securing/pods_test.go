@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func (r *ring) makePods(nodes ...*node) {
@@ -204,6 +205,7 @@ func TestARollbackFollowsPodsThatWentOnWithAnEarlierPatch(t *testing.T) {
 }
 
 func TestARollbackWithinAPassAsksForItsPatch(t *testing.T) {
+	cases := tier.Sample(t, "the first pod runs", "the last of two fails")
 	for name, c := range map[string]struct {
 		size, patched int
 		isDown        bool
@@ -214,7 +216,7 @@ func TestARollbackWithinAPassAsksForItsPatch(t *testing.T) {
 		"the last of two fails":      {size: 2, patched: 2, isDown: true},
 		"the only pod fails":         {size: 1, patched: 1, isDown: true},
 	} {
-		t.Run(name, func(t *testing.T) {
+		cases.Run(name, func(t *testing.T) {
 			r := newRing(t, c.size, plaintext)
 			r.makePods(r.nodes...)
 			r.start()

@@ -15,6 +15,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/nodeconfig"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // inRacks returns a ring to restart. Each word of places, such as "a1", is the data centre and the rack of a node.
@@ -63,6 +64,7 @@ func (r *ring) batches() string {
 }
 
 func TestRestartsWidenFromOneNodeAsThePlanForesees(t *testing.T) {
+	cases := tier.Sample(t, "whole racks: true")
 	for _, c := range []struct {
 		wholeRacks     bool
 		batches, times string
@@ -70,7 +72,7 @@ func TestRestartsWidenFromOneNodeAsThePlanForesees(t *testing.T) {
 		{false, "1 2 4 8 16 16 1 1 1", "about 18m, if a restart takes 2m; about 100m one node at a time"},
 		{true, "1 4 16 27 1 1", "about 12m, if a restart takes 2m; about 100m one node at a time"},
 	} {
-		t.Run(fmt.Sprint("whole racks: ", c.wholeRacks), func(t *testing.T) {
+		cases.Run(fmt.Sprint("whole racks: ", c.wholeRacks), func(t *testing.T) {
 			t.Parallel()
 			r := byRack(t, stock, strings.Repeat("a1 ", 48)+"a2 a3")
 			r.spec.WholeRacks = c.wholeRacks

@@ -53,6 +53,11 @@ type node struct {
 	// place is what the snitch says, whatever the agent reports.
 	place       topology.Place
 	ownsNoToken bool
+
+	// target holds for the revision, until recheck if that is set.
+	target   *agentv1.Target
+	revision uint64
+	recheck  time.Time
 }
 
 // ring is a real state with scripted agents.
@@ -117,8 +122,7 @@ func (r *ring) turn() {
 			continue
 		}
 
-		target, _, err := r.w.Fleet.Target(r.t.Context(), n.Node)
-		r.must(err)
+		target := r.targetOf(n)
 		if n.act(target.Migration) {
 			restarted = append(restarted, n.name)
 		}
@@ -127,12 +131,24 @@ func (r *ring) turn() {
 		}
 		n.facts.File, n.facts.Running = n.file.Proto(), n.running.Proto()
 		n.Instance.Running, n.Instance.Migration = !n.down, n.facts
-		n.Report()
+		n.ReportChanges()
 	}
 	if len(restarted) > 0 {
 		r.restarts = append(r.restarts, strings.Join(restarted, "+"))
 	}
 	r.must(r.Watch(r.t.Context()))
+}
+
+// targetOf reads a node's target again only if it may have changed.
+func (r *ring) targetOf(n *node) *agentv1.Target {
+	isDue := !n.recheck.IsZero() && !r.Clock.Now().Before(n.recheck)
+	if revision := r.w.Log.Store.Applied(); n.revision != revision || isDue {
+		var err error
+		n.target, n.recheck, err = r.w.Fleet.Target(r.t.Context(), n.Node)
+		r.must(err)
+		n.revision = revision
+	}
+	return n.target
 }
 
 func (n *node) act(t *agentv1.MigrationTarget) (restarts bool) {
