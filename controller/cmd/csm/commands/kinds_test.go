@@ -5,6 +5,7 @@ package commands_test
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -22,6 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // kindViews is a healthy system that shows one condition at a time.
@@ -111,19 +113,32 @@ var severityViews = map[string]struct {
 	health.Error:   {doctor.Critical, "degraded", 2, events.High},
 }
 
+// firstOfEachClass returns the types of some kinds. Any other kind equals one of them in all that the views decide by.
+func firstOfEachClass(kinds []*health.Kind) (types []string) {
+	seen := map[string]bool{}
+	for _, k := range kinds {
+		class := fmt.Sprintln(k.Scope, k.Severity, k.Alerting, k.Advice, k.Check == health.CheckSafety, k == doctor.SafetyUnknown)
+		if !seen[class] {
+			seen[class], types = true, append(types, k.Type)
+		}
+	}
+	return types
+}
+
 func TestEveryKindOfProblemIsTheSameInEveryView(t *testing.T) {
 	t.Parallel()
 	v := newKindViews(t)
 	v.w.BackUp()
 	permissions := v.w.Permissions()
 
+	cases := tier.Sample(t, firstOfEachClass(health.Kinds())...)
 	for _, k := range health.Kinds() {
-		t.Run(k.Type, func(t *testing.T) {
-			v.t = t
-			if _, exists := permissions[k.WaitsFor]; k.WaitsFor != "" && !exists {
-				t.Errorf("it waits for the permission %s, which does not exist", k.WaitsFor)
-			}
+		if _, exists := permissions[k.WaitsFor]; k.WaitsFor != "" && !exists {
+			t.Errorf("%s waits for the permission %s, which does not exist", k.Type, k.WaitsFor)
+		}
 
+		cases.Run(k.Type, func(t *testing.T) {
+			v.t = t
 			c, byAgent := v.cause(k)
 			v.wantDiagnosis(c)
 			v.wantAlert(c, byAgent)
