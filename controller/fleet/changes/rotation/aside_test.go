@@ -6,16 +6,18 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // until runs the leader and the agents until a phase is reached.
 func (w *world) until(name string, phase phases.Phase) {
 	w.t.Helper()
 	for range 30 {
-		if w.get(name).Phase == phase {
+		now := w.get(name).Phase
+		if now == phase {
 			return
 		}
-		if w.get(name).Phase == phases.Reissued {
+		if now == phases.Reissued {
 			if w.retire(name) == nil {
 				continue
 			}
@@ -79,12 +81,16 @@ func (w *world) setAside(name string, m *member) {
 
 func TestARotationGoesOnWithoutWhoWasSetAsideWhichCatchesUpWhenItComes(t *testing.T) {
 	t.Parallel()
-	cases := matrix{T: t}
+	cases := tier.Sample(t,
+		"distribute to retire, its Cassandra first",
+		"reissue to done, its Cassandra first",
+		"reissued to done, its agent first")
 	inPhases := []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued, phases.Retire, phases.Done}
 	for i, leaves := range inPhases[:4] {
 		for _, comes := range inPhases[i:] {
 			for _, first := range []string{"its agent", "its Cassandra"} {
-				cases.run(fmt.Sprintf("%s to %s, %s first", leaves, comes, first), func(t *testing.T) {
+				cases.Run(fmt.Sprintf("%s to %s, %s first", leaves, comes, first), func(t *testing.T) {
+					t.Parallel()
 					w := newWorld(t, 4)
 					r := w.start(young)
 					w.until(r.Name, leaves)
@@ -110,12 +116,13 @@ func TestARotationGoesOnWithoutWhoWasSetAsideWhichCatchesUpWhenItComes(t *testin
 
 func TestAWayBackGoesOnWithoutWhoWasSetAside(t *testing.T) {
 	t.Parallel()
-	cases := matrix{T: t}
+	cases := tier.Sample(t, "reissue to undo-distribute, its Cassandra first false", "reissued to rolled-back, its Cassandra first true")
 	for _, leaves := range []phases.Phase{phases.Reissue, phases.Reissued} { // with the old leaf, and with the new one
 		for i, comes := range []phases.Phase{phases.Undoing, phases.Withdrawing, phases.RolledBack, phases.Undoing,
 			phases.Withdrawing, phases.RolledBack} {
 			cassandraFirst := i > 2
-			cases.run(fmt.Sprintf("%s to %s, its Cassandra first %v", leaves, comes, cassandraFirst), func(t *testing.T) {
+			cases.Run(fmt.Sprintf("%s to %s, its Cassandra first %v", leaves, comes, cassandraFirst), func(t *testing.T) {
+				t.Parallel()
 				w := newWorld(t, 4)
 				r := w.start(young)
 				w.until(r.Name, leaves)

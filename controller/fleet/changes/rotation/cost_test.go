@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // bytesPerMove rotates a ring, and returns for each phase the median of the bytes that a move and the leader's next
@@ -65,6 +66,7 @@ func TestTheWavesOfALargeRingAreWider(t *testing.T) {
 }
 
 func TestAMoveCostsNoMoreInALargerRing(t *testing.T) {
+	tier.Full(t)
 	small, large := bytesPerMove(t, 18), bytesPerMove(t, 45)
 	for _, phase := range []phases.Phase{phases.Reissue, phases.Retire} { // the small ring cannot fill a wave of trust
 		t.Logf("%s: %d and %d bytes", phase, small[phase], large[phase])

@@ -13,6 +13,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // stages lists the phases in which a test injects a fault.
@@ -72,8 +73,9 @@ func TestTheRemedyLiftsTheFreezeThatStopsTheRotation(t *testing.T) {
 
 func TestAFreezeInAnyPhaseStopsItThereAndNothingElse(t *testing.T) {
 	t.Parallel()
+	cases := tier.Sample(t, "reissued", "undo-reissue")
 	for _, phase := range stages {
-		t.Run(string(phase), func(t *testing.T) {
+		cases.Run(string(phase), func(t *testing.T) {
 			w, name := at(t, phase)
 			w.must(w.fleet.Freeze(ctx, cluster, "incident", time.Time{}, ann))
 			before := make([]loaded, len(w.nodes))
@@ -102,8 +104,9 @@ func TestAFreezeInAnyPhaseStopsItThereAndNothingElse(t *testing.T) {
 
 func TestAQuorumLostInAnyPhaseStopsItThereAndNothingElse(t *testing.T) {
 	t.Parallel()
+	cases := tier.Sample(t, "reissued")
 	for _, phase := range stages {
-		t.Run(string(phase), func(t *testing.T) {
+		cases.Run(string(phase), func(t *testing.T) {
 			w, name := at(t, phase)
 			before := make([]loaded, len(w.nodes))
 			for i, m := range w.nodes {
@@ -187,8 +190,9 @@ func TestARingOfOneProvesItself(t *testing.T) {
 
 func TestANodeThatJoinsInAnyPhaseIsCarriedToItsEnd(t *testing.T) {
 	t.Parallel()
+	cases := tier.Sample(t, "reissue", "undo-distribute")
 	for _, phase := range stages {
-		t.Run(string(phase), func(t *testing.T) {
+		cases.Run(string(phase), func(t *testing.T) {
 			w, name := at(t, phase)
 			m := w.join("n4", 4)
 			m.firstInstall()

@@ -59,6 +59,7 @@ type world struct {
 	fleet       *registry.Fleet
 	joining     *joining.Joining
 	rotations   *rotation.Rotations
+	kek         *keyring.KEK
 	keyring     *keyring.Keyring
 	authorities *authority.Authorities
 	issuance    *issuance.Issuance
@@ -91,7 +92,8 @@ type member struct {
 	// pinned is true if the operator put the anchors into the truststore, so that a shrink leaves them.
 	pinned bool
 	// installed is the generation that a benchmark has brought it to.
-	installed uint64
+	installed    uint64
+	lastProgress storeProgress
 }
 
 // newWorld is a ring of proved nodes under the CA old, with every gate and the waves of package rollout.
@@ -146,9 +148,33 @@ func newWorldWith(t testing.TB, size int, without string, waves rotation.Waves, 
 // newWorldOf also takes the algorithm of the CA young.
 func newWorldOf(t testing.TB, size int, without string, waves rotation.Waves, ofYoung algorithm.Key, cql ...bool) *world {
 	t.Helper()
-	w := emptyWorld(t, statetest.New, without, waves, ofYoung)
-	w.cql = len(cql) > 0
-	w.grow(size)
+	return savedWorldOf(t, worldKind{size: size, without: without, waves: waves, ofYoung: ofYoung, cql: len(cql) > 0}).open(t)
+}
+
+// modulesOf returns the modules of a world that lacks the gate without.
+func modulesOf(without string, waves rotation.Waves) []state.Module {
+	gates := []storeupdate.Gates{rotation.GuardWithout(without)}
+	if waves == (rotation.Rollouts{}) {
+		gates = append(gates, rollout.Gate{})
+	}
+	return fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, storeupdate.Guard),
+		registry.Module(gates...), joining.Module(), podJoins(), rollout.Module(), rotation.ModuleWithout(without, waves))
+}
+
+// wireWorld builds the services on a log.
+func wireWorld(t testing.TB, log *statetest.Log, kek *keyring.KEK, without string, waves rotation.Waves) *world {
+	w := &world{t: t, log: log, kek: kek, down: map[string]bool{}, store: "node"}
+	log.OnSignal(t, rollout.StepSignal, rollout.New(log.Store, log, log.Clock).Watch)
+
+	w.keyring = keyring.New(log.Store, log, kek, "csm1")
+	w.authorities = authority.New(log.Store, log, w.keyring, log.Clock, rand.Reader, authority.Options{})
+	w.issuance = issuance.New(w.authorities, log, log.Clock, rand.Reader, issuance.Options{})
+	w.joining = joining.New(log.Store, log, log.Clock)
+	w.fleet = registry.New(log.Store, log, log.Clock, func(ctx context.Context, name string) ([][]byte, error) {
+		cs, err := w.authorities.Anchors(ctx, name)
+		return certificate.Raw(cs), err
+	})
+	w.rotations = rotation.NewWithout(without, log.Store, log, log.Clock, waves)
 	return w
 }
 
@@ -156,21 +182,15 @@ func newWorldOf(t testing.TB, size int, without string, waves rotation.Waves, of
 func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.Log, without string, waves rotation.Waves,
 	ofYoung algorithm.Key) *world {
 	t.Helper()
-	w := &world{t: t, down: map[string]bool{}, store: "node"}
-	gates := []storeupdate.Gates{rotation.GuardWithout(without)}
-	if waves == (rotation.Rollouts{}) {
-		gates = append(gates, rollout.Gate{})
-	}
-	w.log = open(t, fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, storeupdate.Guard),
-		registry.Module(gates...), joining.Module(), podJoins(), rollout.Module(), rotation.ModuleWithout(without, waves))...)
-	w.log.OnSignal(t, rollout.StepSignal, rollout.New(w.log.Store, w.log, w.log.Clock).Watch)
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
-	w.must(err)
-	w.keyring = keyring.New(w.log.Store, w.log, kek, "csm1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := wireWorld(t, open(t, modulesOf(without, waves)...), kek, without, waves)
+
 	recovery, _, err := keyring.NewRecovery()
 	w.must(err)
 	w.must(w.keyring.Initialise(ctx, "test", recovery))
-	w.authorities = authority.New(w.log.Store, w.log, w.keyring, w.log.Clock, rand.Reader, authority.Options{})
 	_, err = w.authorities.Genesis(ctx, "0123456789abcdef", "test")
 	w.must(err)
 	for i, id := range []string{"old", "young"} {
@@ -180,13 +200,7 @@ func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.
 		_, err = w.authorities.CreateIssuer(ctx, a.Name, "eu", "test")
 		w.must(err)
 	}
-	w.issuance = issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader, issuance.Options{})
-	w.joining = joining.New(w.log.Store, w.log, w.log.Clock)
-	w.fleet = registry.New(w.log.Store, w.log, w.log.Clock, func(ctx context.Context, name string) ([][]byte, error) {
-		cs, err := w.authorities.Anchors(ctx, name)
-		return certificate.Raw(cs), err
-	})
-	w.rotations = rotation.NewWithout(without, w.log.Store, w.log, w.log.Clock, waves)
+
 	_, err = w.fleet.CreateCluster(ctx, registry.ClusterSpec{Name: cluster, Authority: old, Region: "eu"}, ann)
 	w.must(err)
 	return w
@@ -305,16 +319,25 @@ func (m *member) target() *agentv1.Target {
 }
 
 // behind reports whether the newest generation is not installed yet.
-func (m *member) behind() bool {
-	n, err := m.w.fleet.GetNode(ctx, m.name)
-	m.w.must(err)
-	return n.Stores[0].Installed < n.Stores[0].Generation
+func (m *member) behind() bool { return m.progress().isBehind }
+
+func (m *member) pending() bool { return m.progress().isBehind || m.progress().isUnproved }
+
+// storeProgress is what the state said about a member's store at a revision.
+type storeProgress struct {
+	revision             uint64
+	isBehind, isUnproved bool
 }
 
-func (m *member) pending() bool {
-	n, err := m.w.fleet.GetNode(ctx, m.name)
-	m.w.must(err)
-	return n.Stores[0].Installed < n.Stores[0].Generation || n.Stores[0].Unproved
+// progress reads the node once for each revision, because most rounds change nothing.
+func (m *member) progress() storeProgress {
+	if revision := m.w.log.Store.Applied(); m.lastProgress.revision != revision {
+		n, err := m.w.fleet.GetNode(ctx, m.name)
+		m.w.must(err)
+		s := n.Stores[0]
+		m.lastProgress = storeProgress{revision: revision, isBehind: s.Installed < s.Generation, isUnproved: s.Unproved}
+	}
+	return m.lastProgress
 }
 
 func (m *member) claim(kind agentv1.MoveKind) (string, error) {
@@ -436,8 +459,9 @@ func (m *member) finish(claim string) error {
 // move follows the target as an agent would. It returns the claim's refusal, or nil.
 func (m *member) move() error {
 	m.w.t.Helper()
-	kind := m.target().Stores[0].Move
-	if kind == agentv1.MoveKind_MOVE_KIND_UNSPECIFIED && m.target().Stores[0].TrustOnly {
+	target := m.target().Stores[0]
+	kind := target.Move
+	if kind == agentv1.MoveKind_MOVE_KIND_UNSPECIFIED && target.TrustOnly {
 		kind = agentv1.MoveKind_MOVE_KIND_TRUST
 	}
 	if !m.behind() { // written, and to be proved
@@ -480,13 +504,19 @@ func (m *member) move() error {
 // run lets the leader and all running agents work until nothing changes or the rounds are used up.
 func (w *world) run(rounds int) {
 	w.t.Helper()
-	for range rounds {
+	for left := rounds; left > 0; left-- {
+		before := w.log.Store.Applied()
 		w.tick()
 		for _, m := range w.nodes {
 			if !w.down[m.name] && m.pending() {
 				_ = m.move()
 			}
 			w.unbroken("after " + resource.Last(m.name))
+		}
+
+		if w.log.Store.Applied() == before && left > 2 { // only time can change something now, and the last round sees that
+			w.log.Clock.Advance(time.Duration(left-2) * time.Second)
+			left = 2
 		}
 	}
 }

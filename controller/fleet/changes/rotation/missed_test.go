@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // missedOne returns a ring that moved from the CA old to young while one member was down. That member is still down.
@@ -35,11 +36,12 @@ func (w *world) returns(m *member) {
 
 func TestAMemberThatMissedARotationCatchesUpInEveryPhaseOfTheNext(t *testing.T) {
 	t.Parallel()
-	cases := matrix{T: t}
+	cases := tier.Sample(t, "retire, its agent first false", "undo-reissue, its agent first true")
 	for _, comes := range []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued, phases.Retire, phases.Done,
 		phases.Undoing, phases.Withdrawing, phases.RolledBack} {
 		for _, agentFirst := range []bool{true, false} {
-			cases.run(fmt.Sprintf("%s, its agent first %v", comes, agentFirst), func(t *testing.T) {
+			cases.Run(fmt.Sprintf("%s, its agent first %v", comes, agentFirst), func(t *testing.T) {
+				t.Parallel()
 				w, m, first := missedOne(t)
 				second := w.start(old).Name
 				w.setAside(second, m)

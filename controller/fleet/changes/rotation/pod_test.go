@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // podJoins enrols any node as package pods does with a pod that has kept its volume.
@@ -46,8 +47,9 @@ func (m *member) replacePod(kind agentv1.MoveKind) {
 
 func TestANewPodKeepsItsPlaceInARotation(t *testing.T) {
 	t.Parallel()
+	cases := tier.Sample(t, "reissue")
 	for _, phase := range []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued} {
-		t.Run(string(phase), func(t *testing.T) {
+		cases.Run(string(phase), func(t *testing.T) {
 			w := newWorld(t, 3)
 			name := w.start(young).Name
 			for i := 0; i < 100 && w.get(name).Phase != phase; i++ {

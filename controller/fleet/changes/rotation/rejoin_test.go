@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // rejoin simulates an agent that has lost its state folder while Cassandra keeps running on its files.
@@ -29,8 +30,9 @@ func (m *member) rejoin() {
 
 func TestANodeThatRejoinsInAnyPhaseHoldsNobody(t *testing.T) {
 	t.Parallel()
+	cases := tier.Sample(t, "distribute", "retire")
 	for _, phase := range stages {
-		t.Run(string(phase), func(t *testing.T) {
+		cases.Run(string(phase), func(t *testing.T) {
 			w, name := at(t, phase)
 			w.nodes[1].rejoin()
 			end := w.finishRotation(name)
@@ -46,8 +48,9 @@ func TestANodeThatRejoinsInAnyPhaseHoldsNobody(t *testing.T) {
 
 func TestANodeThatRejoinsInATakeOverHoldsNobody(t *testing.T) {
 	t.Parallel()
+	cases := tier.Sample(t, "2")
 	for taken := range 4 {
-		t.Run(fmt.Sprint(taken), func(t *testing.T) {
+		cases.Run(fmt.Sprint(taken), func(t *testing.T) {
 			w := adopted(t, 3, "")
 			r := w.takenTo(taken)
 			w.nodes[0].rejoin()

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // withoutClientAuth is an onboarded ring of another CA whose internode ports ask for no certificate.
@@ -41,8 +42,9 @@ func (m *member) failMove() {
 
 func TestARingWithoutClientAuthIsTakenOverGivenBackAndTakenOverAgain(t *testing.T) {
 	t.Parallel()
+	cases := tier.Sample(t, "1 members", "2 members")
 	for size := 1; size <= 3; size++ {
-		t.Run(fmt.Sprint(size, " members"), func(t *testing.T) {
+		cases.Run(fmt.Sprint(size, " members"), func(t *testing.T) {
 			w := withoutClientAuth(newWorld(t, 0), size)
 			plan, err := w.rotations.Plan(ctx, w.wanted(old))
 			w.must(err)

@@ -82,10 +82,16 @@ func (r *replay) step(event, who string) error {
 	m := r.nodes[i]
 	r.endedWithAsides[m] = append(r.endedWithAsides[m], event)
 	for range r.nodes {
+		hasMoved := false
 		for _, m := range r.nodes {
+			waiting := len(r.endedWithAsides[m])
 			if err := r.catchUp(m); err != nil {
 				return err
 			}
+			hasMoved = hasMoved || len(r.endedWithAsides[m]) < waiting
+		}
+		if r.goal && !hasMoved { // the next step tries again
+			break
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // A trouble lasts for the whole test. It changes the last member's report, or the ring that all members report.
@@ -98,8 +99,9 @@ func TestAnEmergencyGoesOnByItselfOrByTheExceptionThatItNames(t *testing.T) {
 		{"a quorum read fails", failsQuorumRead, nil, "health"},
 		{"an agent reports no health", ignoresHealthChecks, nil, "health"},
 	}
+	cases := tier.Sample(t, "a rebuild", "a member leaves, and the wait is kept", "a quorum read fails")
 	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
+		cases.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, 3)
 			w.emergency, w.keep = true, tt.keep
