@@ -26,6 +26,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // settleAlerts runs the loops of alerts for longer than the delays of quickAlerts.
@@ -75,8 +76,14 @@ func TestOpenAlertsAlwaysEqualTheConditions(t *testing.T) {
 		agents[i].Store.NotAfter = timestamppb.New(clock.Now().Add(90*day + 30*time.Minute))
 		agents[i].Install()
 	}
+
+	steps := 40
+	if tier.IsFull() {
+		steps = 120
+	}
+
 	frozen, seen := map[string]bool{}, map[string]bool{}
-	for step := range 120 {
+	for step := range steps {
 		i := random.IntN(len(agents))
 		a, broken := agents[i], random.IntN(3) == 0
 		switch cluster := resource.Parent(a.Node); random.IntN(7) {
