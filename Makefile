@@ -232,7 +232,7 @@ test-deploy:
 RACE_FEATURES = platform/events platform/jobs platform/stored/... keys/tlstickets keys/hsm/hsmlog keys/keyring/localkek ledger/outbox \
 	access/login access/approval access/trustrule pki/issuance/signqueue pki/issuance/serverkeys pki/revocation/... fleet/agents/routing \
 	apps/database apps/gateway/proxy inventory/scan/... inventory/compliance ops/notify/... ops/drill/simulate
-RACE = $(addprefix ./controller/,$(RACE_FEATURES)) ./shared/... ./agent/node/... ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
+RACE = $(addprefix ./controller/,$(RACE_FEATURES)) ./shared/... ./agent/node/... ./agent/state ./agent/connection ./agent/filewatch ./agent/probe ./agent/reload \
 	./controller/platform/consensus/wal
 
 race: ### the race detector over the packages that are quick under it

@@ -31,6 +31,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/connection"
+	"github.com/cassandra-security-manager/csm/agent/filewatch"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/agent/medusa"
@@ -41,7 +42,6 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/state"
-	"github.com/cassandra-security-manager/csm/agent/watch"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/term"
 )
@@ -120,7 +120,7 @@ type Node struct {
 	identity  *identityRenewer
 	inventory *inventory
 
-	watch     *watch.Watch
+	watch     *filewatch.Watch
 	finishing atomic.Bool
 	// known is what the last run learnt of the controllers.
 	known connection.Known
@@ -186,9 +186,9 @@ func Open(o Options) (*Node, error) {
 	n.frozenBy, n.released = f.Stop()
 	n.config.openMigration()
 	n.config.openGuard()
-	n.watch = watch.None()
+	n.watch = filewatch.None()
 	if !o.Unwatched {
-		n.watch = watch.New(n.log)
+		n.watch = filewatch.New(n.log)
 	}
 	return n, nil
 }

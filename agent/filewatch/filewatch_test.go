@@ -1,4 +1,4 @@
-package watch_test
+package filewatch_test
 
 import (
 	"log/slog"
@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/agent/watch"
+	"github.com/cassandra-security-manager/csm/agent/filewatch"
 )
 
 // told waits for a notification. The timeout only ends a failing test.
-func told(t *testing.T, w *watch.Watch, what string) {
+func told(t *testing.T, w *filewatch.Watch, what string) {
 	t.Helper()
 	select {
 	case <-w.C():
@@ -26,7 +26,7 @@ func TestEachWayToChangeAFileIsTold(t *testing.T) {
 	if err := os.WriteFile(path, []byte("one"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	w := watch.New(slog.New(slog.DiscardHandler))
+	w := filewatch.New(slog.New(slog.DiscardHandler))
 	defer w.Close()
 	w.Set(path, filepath.Join(dir, "absent"), filepath.Join(dir, "no", "folder"))
 	for _, c := range []struct {
@@ -53,7 +53,7 @@ func TestEachWayToChangeAFileIsTold(t *testing.T) {
 
 func TestOtherFilesOfTheFolderAreNotTold(t *testing.T) {
 	dir := t.TempDir()
-	w := watch.New(slog.New(slog.DiscardHandler))
+	w := filewatch.New(slog.New(slog.DiscardHandler))
 	defer w.Close()
 	path := filepath.Join(dir, "keystore")
 	w.Set(path)

@@ -1,9 +1,9 @@
-// Package watch signals changes to a few files. It watches their folders, because writers replace files by renaming. It
+// Package filewatch signals changes to a few files. It watches their folders, because writers replace files by renaming. It
 // ignores other names, so the agent's own temporary files do not trigger it.
 //
 // A signal is only a hint. The caller must inspect the files, and must also poll them, because notifications can be
 // lost (a full queue, a network file system, a folder created later). The package keeps no state.
-package watch
+package filewatch
 
 import (
 	"log/slog"
