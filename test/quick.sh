@@ -9,16 +9,22 @@ shift
 echo "testing $# packages, and the README's trial on a real Cassandra"
 go run ./test/harness/ring/prepare
 
-# Without the build tag, they need only Go. The tests themselves run with all threads, and collect their garbage.
+# These packages wait on real timers. They run beside the others, which yield the processor to them and to the trial.
+on_timers='/(agent/agenttest|controller/platform/consensus)$'
+mapfile -t waiting < <(printf '%s\n' "$@" | grep -E "$on_timers")
+mapfile -t computing < <(printf '%s\n' "$@" | grep -vE "$on_timers")
+
+# in_process NICENESS PACKAGE... Without the build tag, tests need only Go. They run with all threads, and collect their garbage.
 in_process() {
   . test/compilers.env
-  go test -tags= -vet=off -short -timeout 15m -p 3 -exec 'env -u GOMAXPROCS -u GOMEMLIMIT GOGC=400' "$@"
+  nice -n "$1" go test -tags= -vet=off -short -timeout 15m -p 3 -exec 'env -u GOMAXPROCS -u GOMEMLIMIT GOGC=400' "${@:2}"
 }
 
 # A pipeline, because Ctrl-C would not reach a job in the background.
 status=0
 {
-  go test -vet=off -count=1 -timeout 15m -run "^$trial\$" ./test/e2e/firstday >&3 | in_process "$@"
+  go test -vet=off -count=1 -timeout 15m -run "^$trial\$" ./test/e2e/firstday >&3 | in_process 0 "${waiting[@]}" >&3 |
+    in_process 10 "${computing[@]}"
 } 3>&1 | tee "$log" || status=$?
 
 passed=$(grep -c '^ok ' "$log" || true)

@@ -162,7 +162,7 @@ var rotationEdits = []edit{
 	{claimFile, `case r.Generation > s.Generation:`, `case false:`},
 	{claimFile, `case !bytes.Equal(r.KeystoreSha256, s.Keystore) ||`, `case false && !bytes.Equal(r.KeystoreSha256, s.Keystore) || false &&`},
 	{claimFile, `case s.State == agentv1.InstallState_INSTALL_STATE_CONTESTED:`, `case false:`},
-	{claimFile, `if err != nil || failed < MaxFailures {`, `if true {`},
+	{"controller/fleet/certificates/storeupdate/attempts.go", `if err != nil || failed < MaxFailures {`, `if true {`},
 	{claimFile, `if counter >= n.Agent.Counter {`, `if false {`},
 	{claimFile, `if alone && !owned {`, `if false && alone && !owned {`},
 	{claimFile, `case n.Agent.Mode != agentv1.Mode_MODE_MANAGE:`, `case false:`},
