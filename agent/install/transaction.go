@@ -104,7 +104,7 @@ func (i *Installer) begin(site Site) (*transaction, func(), error) {
 	unlock, err := storefs.LockFolder(filepath.Dir(site.Store.KeystorePath))
 	if err != nil {
 		<-i.turn
-		if errors.Is(err, filelock.ErrHeld) {
+		if errors.Is(err, filelock.ErrLocked) {
 			return nil, nil, fault.New(fault.Conflict, "store-locked", "another program is at work in %s",
 				filepath.Dir(site.Store.KeystorePath)).
 				Do("look for a second agent with the same store folder")

@@ -65,7 +65,7 @@ func (s *Service) JMXLogins(ctx context.Context, cluster string) (logins []*agen
 		return nil, err
 	}
 	if held, err := restored.IsHeld(ctx, s.Store); err != nil || held { // so would a restored one, and it lacks the newer logins
-		return nil, cmp.Or[error](err, restored.ErrHeld())
+		return nil, cmp.Or[error](err, restored.ErrLocked())
 	}
 	if _, err := s.Connection(ctx, cluster); fault.HasReason(err, NotConnected) {
 		// After a hand-over, an empty list would lock the tools out.

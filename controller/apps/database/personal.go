@@ -54,7 +54,7 @@ func (s *Service) CheckPersonalLogin(ctx context.Context, cluster string, lifeti
 	if held, err := restored.IsHeld(ctx, s.Store); err != nil {
 		return err
 	} else if held { // the leader would not create the role
-		return restored.ErrHeld()
+		return restored.ErrLocked()
 	}
 
 	if hash, err := s.SuperuserHash(ctx, cluster); err != nil {

@@ -41,7 +41,7 @@ func (s *Service) Check(ctx context.Context, cluster string, l Login) (warnings 
 	if held, err := restored.IsHeld(ctx, s.Store); err != nil {
 		return nil, err
 	} else if held { // the leader would not create the role
-		return nil, restored.ErrHeld()
+		return nil, restored.ErrLocked()
 	}
 	if err := s.checkJMX(ctx, cluster, l); err != nil {
 		return nil, err

@@ -152,7 +152,7 @@ func (s *Service) extendBundle(ctx context.Context, h *Holder, trusted []string)
 		return err
 	}
 	if h.restore.Held { // the bundle may have been revoked after the backup
-		return restored.ErrHeld()
+		return restored.ErrLocked()
 	}
 
 	c := h.record

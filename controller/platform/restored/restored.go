@@ -67,8 +67,8 @@ func IsHeld(ctx context.Context, store state.Viewer) (bool, error) {
 // Remedy says how a hold ends.
 const Remedy = "read `csm backup review`, then run `csm backup resume`"
 
-// ErrHeld returns the refusal of work that waits for a person.
-func ErrHeld() *fault.Error {
+// ErrLocked returns the refusal of work that waits for a person.
+func ErrLocked() *fault.Error {
 	return fault.New(fault.Refused, "restore-held", "the system was restored, and this change waits for a review").Do("%s", Remedy)
 }
 

@@ -7,8 +7,8 @@ import (
 	"os"
 )
 
-// ErrHeld means that another process holds the lock.
-var ErrHeld = errors.New("locked by another process")
+// ErrLocked means that another process holds the lock.
+var ErrLocked = errors.New("locked by another process")
 
 // Open opens a file or folder with the flags of os.OpenFile, and locks it until unlock is called or the process ends.
 func Open(path string, flag int) (unlock func(), err error) {
@@ -19,7 +19,7 @@ func Open(path string, flag int) (unlock func(), err error) {
 
 	locked, err := Try(f)
 	if !locked {
-		return nil, errors.Join(cmp.Or(err, ErrHeld), f.Close())
+		return nil, errors.Join(cmp.Or(err, ErrLocked), f.Close())
 	}
 	return func() { _ = Release(f) }, nil // the file has no data to lose, and closing it ends the lock in any case
 }

@@ -173,7 +173,7 @@ func CheckClaim(ctx context.Context, q state.Querier, r *agentv1.ClaimMoveReques
 		refusal = fault.New(fault.Refused, "ca-retired-since-backup", "the cluster has retired a CA that the restored state still uses").
 			Do("%s", restored.Remedy)
 	case status.Held && now.Before(own.Due) && (own.Requested || own.NeedsRenewal()):
-		refusal = restored.ErrHeld()
+		refusal = restored.ErrLocked()
 	default:
 		return own.NeedsRenewal(), nil
 	}

@@ -35,7 +35,7 @@ func (s api) admit(ctx context.Context, c *rest.Call, next func() error) error {
 	case refused && err != nil:
 		return err
 	case refused && held:
-		return restored.ErrHeld()
+		return restored.ErrLocked()
 	case held:
 		c.AddHeader(header, "held")
 		if !strings.HasSuffix(c.Operation, "Restore") && c.Header(webHeader) == "" {
