@@ -5,6 +5,7 @@ package secured
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -147,4 +148,28 @@ func (d *story) removeDatacenter(ctx context.Context) error {
 	d.say("csm doctor: %s", proposal.Message)
 	_, err = d.enter(ctx, proposal.Command.Line)
 	return err
+}
+
+// evictRemovedNode replaces the peer CA by hand. CSM does that only once a day, and has done it for the replaced node.
+func (d *story) evictRemovedNode(ctx context.Context) error {
+	d.say("the peer CA is replaced, so that the removed node's key is refused")
+	for _, step := range []struct{ plan, run string }{
+		{plan: "plan --internode", run: "start --internode --bake 0s"},
+		{plan: "retire --reason removed --dry-run", run: "retire"},
+	} {
+		out, err := d.CSM(ctx, strings.Fields("rotation "+step.plan+" -o json")...)
+		if err != nil {
+			return err
+		}
+
+		var plan struct{ Hash string }
+		if err := json.Unmarshal([]byte(out), &plan); err != nil {
+			return fmt.Errorf("read the plan %q: %w", out, err)
+		}
+
+		if _, err := d.CSM(ctx, strings.Fields("rotation "+step.run+" --reason removed --wait --timeout 8m --plan "+plan.Hash)...); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -91,7 +91,7 @@ func (d *story) run(ctx context.Context) error {
 	}
 
 	for _, step := range []func(context.Context) error{d.addNode, d.putOldFileBack, d.restartWithoutLogins, d.reviveDefaultRole,
-		d.replaceNode, d.addDatacenter, d.removeDatacenter, d.dismissReopening, d.checkNothingIsLeft} {
+		d.replaceNode, d.addDatacenter, d.removeDatacenter, d.evictRemovedNode, d.dismissReopening, d.checkNothingIsLeft} {
 		if err = step(ctx); err != nil {
 			break
 		}
