@@ -9,10 +9,9 @@ shift
 echo "testing $# packages, and the README's trial on a real Cassandra"
 go run ./test/harness/ring/prepare
 
-# These packages wait on real timers. They run beside the others, which yield the processor to them and to the trial.
-on_timers='/(agent/agenttest|controller/platform/consensus)$'
-mapfile -t waiting < <(printf '%s\n' "$@" | grep -E "$on_timers")
-mapfile -t computing < <(printf '%s\n' "$@" | grep -vE "$on_timers")
+raft='/controller/platform/consensus$'
+mapfile -t agent < <(printf '%s\n' "$@" | grep /csm/agent/)
+mapfile -t others < <(printf '%s\n' "$@" | grep -v -e /csm/agent/ -e "$raft")
 
 # in_process NICENESS PACKAGE... Without the build tag, tests need only Go. They run with all threads, and collect their garbage.
 in_process() {
@@ -20,11 +19,18 @@ in_process() {
   nice -n "$1" go test -tags= -vet=off -short -timeout 15m -p 3 -exec 'env -u GOMAXPROCS -u GOMEMLIMIT GOGC=400' "${@:2}"
 }
 
+# The agent looks for Cassandra among the host's processes, so its tests must not meet the trial's.
+trial_then_agent() {
+  local status=0
+  go test -vet=off -count=1 -timeout 15m -run "^$trial\$" ./test/e2e/firstday || status=$?
+  in_process 0 "${agent[@]}" && return $status
+}
+
+# Raft and the agent wait on real timers, so the other packages yield the processor to them.
 # A pipeline, because Ctrl-C would not reach a job in the background.
 status=0
 {
-  go test -vet=off -count=1 -timeout 15m -run "^$trial\$" ./test/e2e/firstday >&3 | in_process 0 "${waiting[@]}" >&3 |
-    in_process 10 "${computing[@]}"
+  trial_then_agent >&3 | in_process 0 "$(printf '%s\n' "$@" | grep "$raft")" >&3 | in_process 10 "${others[@]}"
 } 3>&1 | tee "$log" || status=$?
 
 passed=$(grep -c '^ok ' "$log" || true)
