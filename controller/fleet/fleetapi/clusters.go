@@ -118,8 +118,8 @@ func (s *api) clusters() {
 			}
 			c, err := s.Fleet.CreateCluster(ctx, spec, rest.Actor(ctx))
 			if rest.Effect(err) == nil && err != nil {
-				return &rest.One[Cluster]{Body: Cluster{Cluster: registry.Cluster{Name: spec.Name, Authority: spec.Authority,
-					CassandraName: spec.CassandraName, Region: spec.Region}, State: "active"}}, nil
+				planned := registry.Cluster{Name: spec.Name, Authority: spec.Authority, CassandraName: spec.CassandraName, Region: spec.Region}
+				return &rest.One[Cluster]{Body: Cluster{Cluster: planned, State: "active"}}, nil //nolint:nilerr // a dry run that would succeed
 			}
 			out := clusterOf(c)
 			return &rest.One[Cluster]{ETag: out.ETag, Body: out}, err

@@ -33,7 +33,8 @@ func ask(s *cli.Session, prompt string, secret bool) (string, error) {
 				return "", err
 			}
 			defer fmt.Fprintln(s.Err)
-			defer xterm.Restore(fd, before) // also after Ctrl-C, when the read never returns
+			// Also after Ctrl-C, when the read never returns. If it fails, the terminal is gone.
+			defer func() { _ = xterm.Restore(fd, before) }()
 			read = func() (string, error) {
 				b, err := xterm.ReadPassword(fd)
 				return string(b), err
