@@ -157,7 +157,11 @@ func (d *story) evictRemovedNode(ctx context.Context) error {
 		{plan: "plan --internode", run: "start --internode --bake 0s"},
 		{plan: "retire --reason removed --dry-run", run: "retire"},
 	} {
-		out, err := d.CSM(ctx, strings.Fields("rotation "+step.plan+" -o json")...)
+		var out string
+		err := controllers.Eventually(ctx, 8*time.Minute, func() (err error) { // CSM's own rotation may still run
+			out, err = d.CSM(ctx, strings.Fields("rotation "+step.plan+" -o json")...)
+			return err
+		})
 		if err != nil {
 			return err
 		}
